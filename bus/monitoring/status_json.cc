@@ -20,9 +20,10 @@ nlohmann::ordered_json json_of(const ClusterStatus::Space& space) {
 std::string describe_largest_loss(const ClusterStatus::Room& room) {
   if (room.largest.empty()) return {};
   const std::string data = fmt::format("the {} of {}", format_size(room.largest_bytes), room.largest);
-  if (room.largest_missing > 0)
-    return fmt::format("the other machines could not take {}: they lack {}", data, format_size(room.largest_missing));
   if (room.too_few_servers) return fmt::format("the other machines could not take {}: they are too few", data);
+  if (room.largest_missing > 0)
+    return fmt::format("the other machines could not take {}: they lack {} of disk space", data,
+                       format_size(room.largest_missing));
   return "the other machines could take " + data;
 }
 

@@ -292,6 +292,18 @@ HealthCause cause_of_outages(const std::map<std::string, MachineOutage>& outages
           "Check their power and their network, including any switch that they share."};
 }
 
+HealthCause cause_of_missing_space(const HealthFacts& facts) {
+  const bus::ClusterStatus::Reply& status = facts.status;
+  std::vector<std::string> machines;
+  for (const HealthFacts::Chunkserver& one : facts.servers) {
+    if (facts.short_of_space.contains(one.id)) machines.push_back(one.machine);
+  }
+  return {fmt::format("{} needs {} more free space{}{}",
+                      status.drain > 0 && status.chunks_under == 0 ? "the drain" : "repair",
+                      format_size(status.room.missing), machines.empty() ? "" : " on ", list_of_names(machines)),
+          "Add a machine, add a disk there, or remove files. The copies then continue automatically."};
+}
+
 // For a code that is about no single machine. Its meaning is "what is wrong; what to do".
 HealthCause cause_of_code(const HealthFacts& facts, const std::string& code) {
   const bus::ClusterStatus::Reply& status = facts.status;
@@ -302,12 +314,7 @@ HealthCause cause_of_code(const HealthFacts& facts, const std::string& code) {
   }
   if (code == "GFS_MASTERS_NO_SPARE")
     return {"the group has no spare master", "Add one with `gfs-cli machine invite NAME --master`."};
-  if (code == "GFS_REPAIR_NEEDS_SPACE") {
-    return {fmt::format("{} needs {} more free space",
-                        status.drain > 0 && status.chunks_under == 0 ? "the drain" : "repair",
-                        format_size(status.room.missing)),
-            "Add a machine or a disk, or remove files. The copies then continue automatically."};
-  }
+  if (code == "GFS_REPAIR_NEEDS_SPACE") return cause_of_missing_space(facts);
   if (code == "GFS_CHUNKS_UNDER_REPLICATED")
     return {counted_noun(status.chunks_under, "chunk lacks replicas", "chunks lack replicas"),
             "`gfs-cli repair status` shows the progress of repair."};

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,7 @@ struct HealthFacts {
   std::uint64_t only_in_doubt = 0, withheld = 0;  // chunks, as in ChunkCounts
   std::vector<bus::ListGroups::Group> groups = {};
   std::vector<DeletionWarning> deletions = {};
+  std::set<ServerId> short_of_space = {};  // for repair
 };
 
 struct Diagnosis {

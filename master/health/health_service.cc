@@ -52,6 +52,7 @@ Task<HealthService::Report> HealthService::report() {
   }
   facts.groups = from_.groups.list();
   facts.deletions = from_.admin.deletions();
+  if (facts.status.room.missing > 0) facts.short_of_space = from_.admin.short_of_space();
   report.diagnosis = diagnose(facts);
   co_return report;
 }

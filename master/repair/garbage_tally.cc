@@ -70,11 +70,13 @@ void GarbageTally::note_heartbeat(const bus::Heartbeat& beat) {
   if (tally.session.nil() && collected >= 0 && goal > collected) planner_.inherit(beat.server, goal - collected);
   if (std::exchange(tally.session, beat.session) != beat.session) tally.in_planner = collected;
   tally.in_heartbeat = collected;
+  ++tally.beats;
   publish(beat.server);
 }
 
 void GarbageTally::note_listed(ServerId server) {
   Tally& tally = tallies_[server];
+  tally.is_listed = true;
   tally.in_planner = std::max(tally.in_planner, tally.in_heartbeat);  // the reply to an order may have been lost
   publish(server);
 }
@@ -84,9 +86,10 @@ void GarbageTally::note_collected(ServerId server, const bus::CollectChunks::Rep
   publish(server);
 }
 
-bool GarbageTally::has_heard(ServerId server) const {
+bool GarbageTally::has_figures(ServerId server) const {
   const auto found = tallies_.find(server);
-  return found != tallies_.end() && !found->second.session.nil();
+  constexpr std::uint64_t kBeatsAwaited = 3;  // for a server that does not list its replicas
+  return found != tallies_.end() && found->second.beats > (found->second.is_listed ? 0 : kBeatsAwaited);
 }
 
 void GarbageTally::publish(ServerId server) {

@@ -35,8 +35,8 @@ class GarbageTally {
   // The planner has seen this reply to an order.
   void note_collected(ServerId server, const bus::CollectChunks::Reply& reply);
 
-  // Whether this leader has had a heartbeat from the server.
-  bool has_heard(ServerId server) const;
+  // Whether this leader has the server's figures: a heartbeat, and the first page of its replicas.
+  bool has_figures(ServerId server) const;
   // The bytes of all replicas that this leader has seen being deleted.
   std::int64_t dropped_bytes() const { return dropped_bytes_; }
 
@@ -47,6 +47,8 @@ class GarbageTally {
     std::int64_t in_heartbeat = -1, in_planner = -1;  // collected bytes; -1: the server does not count them
     Dropped unannounced;
     bool is_announcing = false;
+    bool is_listed = false;
+    std::uint64_t beats = 0;
   };
 
   Task<> announce(ServerId server);

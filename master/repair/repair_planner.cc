@@ -66,7 +66,8 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
   need.action = Action::copy;
   if (need.staying >= chunk.goal) return std::nullopt;
   const Targets possible = targets(handle, chunk, now);
-  if (possible.with_room == 0 && lost == 0) return std::nullopt;
+  const bool drain_lacks_room = need.staying < need.sound && !possible.without_room.empty();
+  if (possible.with_room == 0 && lost == 0 && !drain_lacks_room) return std::nullopt;
   need.awaits_member = possible.with_room == 0;
   need.lacks_room = need.awaits_member && !possible.without_room.empty();
   if (lost > 0 && !wait(handle, need)) need.action = Action::settle;

@@ -63,9 +63,11 @@ class SpaceCensus {
   void count(Instant now, std::int64_t mark);
   // Walks a large table one piece further, or rests between two passes. Returns whether a pass has ended.
   bool advance(Instant now, std::int64_t mark);
-  // Changes the mark of a running pass that has not reached this chunk yet.
-  void adjust_mark(ChunkHandle handle, std::int64_t by) {
-    if (pass_ && handle > pass_->last_chunk) pass_->mark += by;
+  bool is_walking() const { return pass_.has_value(); }
+  bool has_yet_to_reach(ChunkHandle handle) const { return pass_ && handle > pass_->last_chunk; }
+  // Changes the mark of the running pass.
+  void lower_mark(std::int64_t by) {
+    if (pass_) pass_->mark -= by;
   }
   const Count& last() const { return complete_; }
 

@@ -65,6 +65,8 @@ class AdminService {
   std::vector<DeletionWarning> deletions() const { return deletions_ ? deletions_() : std::vector<DeletionWarning>(); }
   // The number of servers that a new chunk needs.
   std::size_t needed_for_writing() const;
+  // The servers on which more space would let repair continue.
+  std::set<ServerId> short_of_space() const { return outlook_.due(now()).short_of_space; }
   // Of the servers that are up.
   ClusterSpace space(std::uint64_t expected = 0) const;
 

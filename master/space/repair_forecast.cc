@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 namespace gfs::master {
 
@@ -9,27 +10,33 @@ namespace {
 
 constexpr std::uint64_t kServerRoomMax = std::uint64_t{1} << 52;  // keeps the sums in range, whatever servers report
 
+using Taker = std::pair<const ServerId, std::uint64_t>;  // with its remaining space
+
 // The copies that the chunks of one set need.
 struct SetCopies {
-  std::vector<std::uint64_t*> rooms;  // of the servers that have no replica
+  std::vector<Taker*> takers;  // the servers that have no replica
   std::uint64_t copies = 0, bytes = 0;
 };
 
-// Takes the space, and returns the bytes that do not fit. A server takes at most one replica of each byte.
-std::uint64_t distribute(SetCopies set) {
-  std::ranges::sort(set.rooms, std::greater(), [](const std::uint64_t* room) { return *room; });
+// Takes the space, and notes what does not fit. A server takes at most one replica of each byte.
+void distribute(SetCopies set, RepairForecast& forecast) {
+  std::ranges::sort(set.takers, std::greater(), [](const Taker* one) { return one->second; });
   double rooms_left = 0;
-  for (const std::uint64_t* room : set.rooms) rooms_left += static_cast<double>(*room);
+  for (const Taker* one : set.takers) rooms_left += static_cast<double>(one->second);
   std::uint64_t left = set.copies * set.bytes;
-  for (std::uint64_t* room : set.rooms) {
-    const double share = static_cast<double>(*room) / std::max(rooms_left, 1.0);
-    rooms_left -= static_cast<double>(*room);
+  for (Taker* one : set.takers) {
+    std::uint64_t& room = one->second;
+    const double share = static_cast<double>(room) / std::max(rooms_left, 1.0);
+    rooms_left -= static_cast<double>(room);
     const auto wanted = static_cast<std::uint64_t>(share * static_cast<double>(left)) + 1;
-    const std::uint64_t bytes = std::min({wanted, left, *room, set.bytes});
-    *room -= bytes;
+    const std::uint64_t bytes = std::min({wanted, left, room, set.bytes});
+    room -= bytes;
     left -= bytes;
   }
-  return left;
+  forecast.missing += left;
+  for (const Taker* one : set.takers) {
+    if (left > 0 && one->second == 0) forecast.short_of_space.insert(one->first);
+  }
 }
 
 }  // namespace
@@ -41,18 +48,18 @@ RepairForecast forecast_repair(const ReplicaSets& sets, RepairServers servers) {
     const auto staying = static_cast<std::uint64_t>(
         std::ranges::count_if(set.holders, [&servers](ServerId one) { return servers.staying.contains(one); }));
     if (staying >= set.goal || bytes.kept == 0) continue;
-    SetCopies copies{.rooms = {}, .copies = 0, .bytes = bytes.kept};
-    for (auto& [id, room] : servers.takers) {
-      if (!std::ranges::binary_search(set.holders, id)) copies.rooms.push_back(&room);
+    SetCopies copies{.takers = {}, .copies = 0, .bytes = bytes.kept};
+    for (Taker& taker : servers.takers) {
+      if (!std::ranges::binary_search(set.holders, taker.first)) copies.takers.push_back(&taker);
     }
-    copies.copies = std::min<std::uint64_t>(set.goal - staying, copies.rooms.size());
+    copies.copies = std::min<std::uint64_t>(set.goal - staying, copies.takers.size());
     forecast.needed += copies.copies * bytes.kept;
     forecast.unplaceable += (set.goal - staying - copies.copies) * bytes.kept;
     all.push_back(std::move(copies));
   }
   // The sets with the least choice come first.
-  std::ranges::sort(all, {}, [](const SetCopies& one) { return one.rooms.size() - one.copies; });
-  for (SetCopies& one : all) forecast.missing += distribute(std::move(one));
+  std::ranges::sort(all, {}, [](const SetCopies& one) { return one.takers.size() - one.copies; });
+  for (SetCopies& one : all) distribute(std::move(one), forecast);
   return forecast;
 }
 

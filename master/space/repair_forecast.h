@@ -14,9 +14,10 @@ namespace gfs::master {
 
 // Bytes of replicas.
 struct RepairForecast {
-  std::uint64_t needed = 0;       // that other servers have to take
-  std::uint64_t missing = 0;      // of those: no server that could take them has the space
-  std::uint64_t unplaceable = 0;  // further ones, for which there are too few servers
+  std::uint64_t needed = 0;                // that other servers have to take
+  std::uint64_t missing = 0;               // of those: no server that could take them has the space
+  std::uint64_t unplaceable = 0;           // further ones, for which there are too few servers
+  std::set<ServerId> short_of_space = {};  // more space on these servers would help
 };
 
 struct RepairServers {

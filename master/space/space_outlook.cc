@@ -29,8 +29,12 @@ std::uint64_t SpaceOutlook::live_bytes() const {
 
 void SpaceOutlook::note_applied(const std::vector<DroppedChunk>& dropped) {
   // The running pass will not find these chunks in the trash, so they must not be subtracted from its result.
-  for (const DroppedChunk& chunk : dropped)
-    census_.adjust_mark(chunk.handle, -in_file_bytes(static_cast<std::int64_t>(chunk.length * chunk.members.size())));
+  for (const DroppedChunk& chunk : dropped) {
+    if (!census_.has_yet_to_reach(chunk.handle)) continue;
+    const std::int64_t bytes = in_file_bytes(static_cast<std::int64_t>(chunk.length * chunk.members.size()));
+    census_.lower_mark(bytes);
+    begun_.trashed -= bytes;
+  }
   const std::uint64_t live = live_bytes(), trashed = from_.state.names().trashed().bytes;
   const std::uint64_t deleted = live_bytes_ - std::min(live_bytes_, live);
   deleted_bytes_ += static_cast<std::int64_t>(deleted);
@@ -49,7 +53,12 @@ std::int64_t SpaceOutlook::not_garbage_yet() const {
 }
 
 void SpaceOutlook::advance(Instant now) {
-  if (census_.advance(now, not_garbage_yet())) publish();
+  if (!census_.is_walking()) begun_ = {.trashed = static_cast<std::int64_t>(trashed_bytes_), .deleted = deleted_bytes_};
+  if (!census_.advance(now, not_garbage_yet())) return;
+  // The pass has also found some of the files that were removed while it ran.
+  const std::int64_t found = in_file_bytes(static_cast<std::int64_t>(census_.last().space.trash));
+  counted_late_ = std::clamp<std::int64_t>(found - begun_.trashed, 0, deleted_bytes_ - begun_.deleted);
+  publish();
 }
 
 void SpaceOutlook::refresh(Instant now) {
@@ -61,6 +70,7 @@ void SpaceOutlook::count(Instant now) {
   if (!census_.is_small()) return;
   census_.count(now, not_garbage_yet());
   counted_at_ = now;
+  counted_late_ = 0;
   counted_index_ = from_.state.index();
   has_deleted_ = false;
   publish();
@@ -85,14 +95,17 @@ SpaceOutlook::FileSpace SpaceOutlook::for_files(std::uint32_t replicas, Instant 
   std::vector<std::uint64_t> capacities, rooms;
   for (const auto& [id, server] : from_.servers.all()) {
     if (!is_present(id, now)) continue;
-    space.partial = space.partial || (!from_.garbage.has_heard(id) && !from_.servers.overdue(id, now));
+    if (!from_.garbage.has_figures(id)) {
+      if (from_.servers.overdue(id, now)) continue;  // what an earlier leadership knew of it lacks its garbage
+      space.partial = true;
+    }
     if (server.session.nil()) continue;
     capacities.push_back(server.capacity);
     rooms.push_back(server.account().after_purging());
   }
   space.total = replicated_room(std::move(capacities), replicas);
-  const std::int64_t free =
-      static_cast<std::int64_t>(replicated_room(std::move(rooms), replicas)) + not_garbage_yet() - census_.last().mark;
+  const std::int64_t free = static_cast<std::int64_t>(replicated_room(std::move(rooms), replicas)) + not_garbage_yet() -
+                            census_.last().mark - counted_late_;
   space.free = std::min<std::uint64_t>(std::max<std::int64_t>(free, 0), space.total);
   return space;
 }
@@ -115,6 +128,15 @@ RepairServers SpaceOutlook::repair_servers(const std::set<ServerId>& leaving, In
   return found;
 }
 
+RepairForecast SpaceOutlook::due(Instant now) {
+  refresh(now);
+  RepairServers servers = repair_servers({}, now);
+  for (const auto& [id, server] : from_.servers.all()) {
+    if (from_.clock.awaits(id)) servers.staying.insert(id);
+  }
+  return forecast_repair(census_.last().sets, std::move(servers));
+}
+
 RepairForecast SpaceOutlook::without(const std::set<ServerId>& leaving, Instant now) {
   refresh(now);
   return forecast_repair(census_.last().sets, repair_servers(leaving, now));
@@ -124,12 +146,7 @@ bus::ClusterStatus::Room SpaceOutlook::room(Instant now) {
   const FileSpace files = for_files(from_.replicas, now);
   bus::ClusterStatus::Room room{.known = true, .free = files.free};
   if (files.partial) return room;
-  // A machine that reboots needs no space elsewhere.
-  RepairServers servers = repair_servers({}, now);
-  for (const auto& [id, server] : from_.servers.all()) {
-    if (from_.clock.awaits(id)) servers.staying.insert(id);
-  }
-  room.missing = forecast_repair(census_.last().sets, std::move(servers)).missing;
+  room.missing = due(now).missing;
   add_largest(room, now);
   return room;
 }

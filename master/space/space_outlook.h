@@ -33,7 +33,7 @@ class SpaceOutlook {
   // In bytes of files.
   struct FileSpace {
     std::uint64_t total = 0, free = 0;
-    bool partial = false;  // some servers that may be up have not sent this leader a heartbeat yet
+    bool partial = false;  // some servers that may be up have not given this leader their figures yet
   };
 
   explicit SpaceOutlook(Sources from);
@@ -47,6 +47,8 @@ class SpaceOutlook {
   // Divides the bytes of all replicas by their use.
   const SpaceCensus::Space& shares(Instant now);
   bus::ClusterStatus::Room room(Instant now);
+  // What the copies that are due need. A server that reboots or is in maintenance needs no space elsewhere.
+  RepairForecast due(Instant now);
   // What repair would need if these servers were gone too, and none of those that are down returned.
   RepairForecast without(const std::set<ServerId>& leaving, Instant now);
 
@@ -70,6 +72,10 @@ class SpaceOutlook {
   SpaceCensus census_;
   std::uint64_t live_bytes_ = 0, trashed_bytes_ = 0;
   std::int64_t deleted_bytes_ = 0;
+  struct {
+    std::int64_t trashed = 0, deleted = 0;
+  } begun_;                        // when the running pass of the census began
+  std::int64_t counted_late_ = 0;  // bytes in the last count that were deleted after its mark
   Instant counted_at_ = Instant::min();
   std::uint64_t counted_index_ = 0;
   bool has_deleted_ = true;  // since the last count

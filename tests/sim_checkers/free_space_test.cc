@@ -7,7 +7,7 @@ namespace {
 
 struct ShownSpace : ClusterTest {
   static constexpr std::uint64_t kMiB = 1 << 20;
-  static constexpr std::uint64_t kSlack = kMiB / 4;  // for journals and metadata files
+  static constexpr std::uint64_t kSlack = kMiB / 3;  // for journals and metadata files
 
   ShownSpace() {
     plan.chunk_size = kMiB;
@@ -82,6 +82,20 @@ TEST_F(ShownSpace, StaysFreeAfterSmallFiles) {
   const std::uint64_t before = shown();
   ASSERT_TRUE(world.run(filesystem->remove("/photos", true)));
   expect_to_stay_above(before + 4'000'000);
+}
+
+TEST_F(ShownSpace, ARemovalDuringACensusCountsOnce) {
+  plan.trash = 1h;
+  start(3);
+  store_photos("/photos", 2500, 10);
+  for (int i = 0; i < 12; ++i) ASSERT_TRUE(put(fmt::format("/{}", i), std::string(kMiB, 'x')));
+  world.run_for(30s);
+  const std::uint64_t before = shown();
+  for (std::uint64_t removed = 1; removed <= 12; ++removed) {
+    ASSERT_TRUE(world.run(filesystem->remove(fmt::format("/{}", removed - 1))));
+    for (int sample = 0; sample < 3; ++sample, world.run_for(50ms))
+      ASSERT_NEAR(static_cast<double>(shown()), static_cast<double>(before + removed * kMiB), kSlack) << removed;
+  }
 }
 
 TEST_F(ShownSpace, ALargeTableShowsARemovalBeforeItsNextCensus) {

@@ -76,7 +76,7 @@ TEST_F(Reserve, RepairLeavesItToWritersAndContinuesWhenThereIsRoom) {
   world.run_for(120s);
   expect_reserves();
   EXPECT_THAT(status().codes, Contains("GFS_REPAIR_NEEDS_SPACE"));
-  EXPECT_THAT(world.run(filesystem->diagnose())->summary, HasSubstr("MiB more free space"));
+  EXPECT_THAT(world.run(filesystem->diagnose())->summary, HasSubstr("MiB more free space on "));
   EXPECT_THAT(world.run(filesystem->repairs(1))->repairs.at(0).why, HasSubstr("space for writers"));
   for (; removed < 170; world.run_for(3s)) {
     ASSERT_TRUE(put(clip(written++), text)) << written;
@@ -133,13 +133,23 @@ TEST_F(Reserve, ARemovalThatDoesNotFitNeedsForce) {
   const Result<> refused = remove_last_machine(false);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Code::refused);
-  EXPECT_THAT(refused.error().message, HasSubstr("MiB of replicas, but have room for only"));
+  EXPECT_THAT(refused.error().message, HasSubstr("MiB of replicas, but have only"));
   EXPECT_EQ(status().drain, 0U);
   const Result<> forced = remove_last_machine(true);
   ASSERT_TRUE(forced) << forced.error().text();
   EXPECT_THAT(steps, HasSubstr("warning: without"));
   expect_reserves();
   EXPECT_TRUE(put("/new", text));
+}
+
+TEST_F(Reserve, ADrainThatLacksSpaceSaysSo) {
+  fill(82);
+  const ServerId server = last_machine().server.value_or(bus::ServerInfo()).server;
+  ASSERT_TRUE(world.run(filesystem->mark_server({.server = server, .mark = bus::ServerMark::drain})));
+  world.run_for(60s);
+  expect_reserves();
+  EXPECT_THAT(world.run(filesystem->repairs(1))->repairs.at(0).why, HasSubstr("space for writers"));
+  EXPECT_THAT(world.run(filesystem->diagnose())->summary, HasSubstr("the drain needs"));
 }
 
 TEST_F(Reserve, ARemovalThatFitsKeepsAllReplicas) {

@@ -28,9 +28,9 @@ bool runs_node(const bus::Machine& machine, const std::string& node) {
 }
 
 std::string describe_shortfall(const std::string& machine, const bus::AskStop::Reply& left) {
-  return fmt::format("without {}, the other machines have to take {} of replicas, but have room for only {}", machine,
-                     format_size(left.needed_bytes),
-                     format_size(left.needed_bytes - std::min(left.needed_bytes, left.missing_bytes)));
+  return fmt::format(
+      "without {}, the other machines have to take {} of replicas, but have only {} of usable disk space", machine,
+      format_size(left.needed_bytes), format_size(left.needed_bytes - std::min(left.needed_bytes, left.missing_bytes)));
 }
 
 Error does_not_fit(const std::string& machine, const bus::AskStop::Reply& left) {

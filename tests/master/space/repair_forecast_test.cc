@@ -30,6 +30,7 @@ TEST(RepairForecastTest, OnlyServersWithoutAReplicaCanHelp) {
   const RepairForecast forecast = forecast_with(sets, {1000, 1000, 30});
   EXPECT_EQ(forecast.needed, 100U);
   EXPECT_EQ(forecast.missing, 70U);
+  EXPECT_EQ(forecast.short_of_space, std::set{server(3)});
   EXPECT_EQ(forecast_with(sets, {0, 0, 30, 70}).missing, 0U);
 }
 

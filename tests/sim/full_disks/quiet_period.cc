@@ -1,6 +1,8 @@
 #include "tests/sim/full_disks/quiet_period.h"
 
+#include <algorithm>
 #include <deque>
+#include <utility>
 
 #include "base/probe.h"
 #include "client_cli/client/filesystem_parts.h"
@@ -15,6 +17,7 @@ constexpr Duration kShownWithin = 5s;  // a write or a copy has reached the mast
 struct Sample {
   Instant at{};
   std::uint64_t free = 0;
+  std::uint64_t bookkeeping = 0;  // by how much it has grown so far, in bytes of files
 };
 
 Task<std::uint64_t> free_space_of_mount(client::Filesystem& filesystem) {
@@ -25,6 +28,17 @@ Task<std::uint64_t> free_space_of_mount(client::Filesystem& filesystem) {
   const bus::MountLook::Reply reply =
       co_await context.master.ask(std::move(ask), "df", context.deadline(), client::MasterClient::AnswerFrom::master);
   co_return reply.space.free;
+}
+
+// The servers also write journals, indexes and metadata files while they collect garbage.
+std::uint64_t bookkeeping_bytes(const Site& site) {
+  std::uint64_t bytes = 0;
+  for (Daemon* server : site.members(bus::kChunkserver)) {
+    for (const SimDisk* disk : server->disks()) {
+      for (const auto& [path, data] : disk->image()) bytes += path.ends_with(".data") ? 0 : data.allocated();
+    }
+  }
+  return bytes;
 }
 
 Task<> purge_trash(client::Filesystem& filesystem) {
@@ -38,9 +52,12 @@ Task<> watch_free_space(Operator& op, const ChunkWatch& watch, client::Filesyste
   Site& site = op.site;
   std::deque<Sample> pending;
   Sample highest;
+  std::uint64_t bookkeeping = bookkeeping_bytes(site), grown = 0;
   for (const Instant end = site.now() + time + kShownWithin; site.now() < end; co_await op.pause(kSampleEvery)) {
     const std::uint64_t free = co_await free_space_of_mount(filesystem);
-    pending.push_back({site.now(), free});
+    const std::uint64_t before = std::exchange(bookkeeping, bookkeeping_bytes(site));
+    pending.push_back({site.now(), free, grown});
+    grown += (bookkeeping - std::min(bookkeeping, before)) / 3;
     if (site.now() < pending.front().at + kShownWithin) continue;
     const Sample sample = pending.front();
     pending.pop_front();
@@ -50,7 +67,7 @@ Task<> watch_free_space(Operator& op, const ChunkWatch& watch, client::Filesyste
     }
     PROBE("df was judged in a quiet period");
     if (sample.free >= highest.free) highest = sample;
-    if (sample.free + kChunk > highest.free) continue;
+    if (sample.free + kChunk + (grown - highest.bookkeeping) > highest.free) continue;
     co_return site.found("df", fmt::format("nothing is written, but the free space fell from {} KiB at {:.1f} s to {} "
                                            "KiB at {:.1f} s",
                                            highest.free >> 10, to_seconds(highest.at.time_since_epoch()),
