@@ -22,6 +22,7 @@ Task<> ChunkMove::copy(Throttle throttle) {
 Task<> ChunkMove::finish() {
   ChunkMeta meta = co_await source_.departures().freeze(departure_);
   co_await check_not_abandoned();
+  committing_ = true;
   co_await target_.arrivals().commit(arrival_, std::move(meta));
   committed_ = true;
   co_await check_not_abandoned();

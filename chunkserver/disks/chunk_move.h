@@ -5,7 +5,7 @@
 //
 // * At least one disk has the replica at any time. A crash in finish() may leave it on both. No mutation is applied until
 //   the source is gone, so the two are equal, and DiskSet::tidy() puts one into quarantine. So it does with a source that
-//   could not be removed.
+//   could not be removed; until then, the chunk takes no mutation at the version that both copies have.
 // * A damaged replica does not move: the checksums are those of the source, and a block that fails them ends the move.
 // * A mutation during copy() ends the move with `conflict`. During finish(), the owner must hold back all operations
 //   that change the chunk, and send them to its new disk afterwards.
@@ -40,6 +40,8 @@ class ChunkMove {
   void abandon();
   // Call after a failed step. Returns whether one of the disks is left with a superseded replica.
   bool clean_up();
+  // Whether a move that has not finished may have made the target's copy durable.
+  bool may_be_on_both() const { return committing_; }
 
  private:
   Result<> check_not_abandoned() const;
@@ -52,7 +54,7 @@ class ChunkMove {
 
   std::shared_ptr<Departure> departure_;
   std::shared_ptr<Arrival> arrival_;
-  bool committed_ = false, switched_ = false, abandoned_ = false;
+  bool committing_ = false, committed_ = false, switched_ = false, abandoned_ = false;
 };
 
 }  // namespace gfs::chunkserver

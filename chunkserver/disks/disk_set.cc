@@ -1,6 +1,7 @@
 #include "chunkserver/disks/disk_set.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <tuple>
 
@@ -22,6 +23,18 @@ bool newer(const ChunkInfo& one, const ChunkInfo& other) {
     return std::tuple(!of.superseded, of.version, of.fence, of.serial, of.suspect || of.distrusted);
   };
   return rank(one) > rank(other);
+}
+
+// A full page, unless the store has no more.
+std::vector<ChunkInfo> page_without_superseded(ChunkStore& store, ChunkHandle after, std::size_t limit) {
+  std::vector<ChunkInfo> found;
+  while (found.size() < limit) {
+    const std::vector<ChunkInfo> next = store.chunks().page(after, limit - found.size());
+    if (next.empty()) break;
+    std::ranges::copy_if(next, std::back_inserter(found), [](const ChunkInfo& one) { return !one.superseded; });
+    after = next.back().handle;
+  }
+  return found;
 }
 
 }  // namespace
@@ -149,7 +162,7 @@ std::vector<ChunkInfo> DiskSet::page_of(ChunkHandle after, std::size_t limit, bo
   std::vector<ChunkInfo> all;
   for (const Slot& slot : slots_) {
     if (!alive(slot) || (slot.stack->hung && !with_hung)) continue;
-    std::vector<ChunkInfo> one = slot.stack->store.chunks().page(after, limit);
+    std::vector<ChunkInfo> one = page_without_superseded(slot.stack->store, after, limit);
     all.insert(all.end(), one.begin(), one.end());
   }
   std::ranges::sort(all, [](const ChunkInfo& one, const ChunkInfo& other) {
@@ -197,13 +210,12 @@ Task<std::uint64_t> DiskSet::write(Mutation mutation) {
   if (must_wait(mutation.handle, mutation.bytes.size())) co_await wait_for_move(mutation.handle);
   while (held_back_.contains(mutation.handle)) co_await wait_for_move(mutation.handle);
   co_await takes_mutations(mutation.handle);
+  if (!on_two_disks_.empty()) co_await check_single_copy(mutation);
   mutation.may_fill_hole = log_level_ >= kLevelOfHoleFills;
   if (Stack* stack = holder(mutation.handle)) stack->in_use_until = executor_.now() + kInUseFor;
-  ChunkStore& store = store_of(mutation.handle);
-  const std::uint64_t before = store.chunks().known(mutation.handle).value_or(ChunkInfo()).length;
-  const std::uint64_t size = mutation.bytes.size();
-  const std::uint64_t length = co_await store.writes().write(std::move(mutation));
-  grown_ += std::min(size, length - std::min(length, before));
+  const ChunkHandle handle = mutation.handle;
+  const std::uint64_t length = co_await store_of(handle).writes().write(std::move(mutation));
+  grown_ += store_of(handle).writes().take_growth();
   co_return length;
 }
 
@@ -350,6 +362,7 @@ Task<> DiskSet::tidy(WallMs now) {
         const Result<> away =
             co_await stack->store.moves().quarantine(one.handle, one.version, one.fence, Garbage::stale, now).outcome();
         tidy_due_ = tidy_due_ || !away;
+        if (away) on_two_disks_.erase(one.handle);
       }
     }
   }

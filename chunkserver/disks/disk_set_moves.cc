@@ -104,6 +104,19 @@ void DiskSet::resume(ChunkHandle handle) {
   waiting.tell();
 }
 
+// The second copy would miss the mutation, and pass for current if the other disk were lost. The error makes the master
+// grant a new version.
+Result<> DiskSet::check_single_copy(const Mutation& mutation) {
+  const auto found = on_two_disks_.find(mutation.handle);
+  if (found == on_two_disks_.end()) return {};
+  if (mutation.version == found->second) {
+    return fail(Code::io_error, "chunk {} version {}: its move to another disk has failed, so it needs a new version",
+                mutation.handle, mutation.version);
+  }
+  if (find(mutation.handle).value_or(ChunkInfo()).version > found->second) on_two_disks_.erase(found);
+  return {};
+}
+
 DiskSet::Moving::Moving(Ends ends, std::uint64_t bytes) : source(ends.source), target(ends.target), reserved(bytes) {
   target->incoming += reserved;
   ++source->moves;
@@ -149,17 +162,22 @@ Task<> DiskSet::move_for_balance(ChunkHandle handle, std::unique_ptr<Moving> mov
 // Runs steps of the move, and then resumes the operations that were held back.
 Task<> DiskSet::while_held_back(ChunkHandle handle, ChunkMove* move, Stack* target, Task<> steps) {
   bool resumed = false;
+  const auto resume_unfinished = [&] {
+    if (move->may_be_on_both()) on_two_disks_[handle] = find(handle).value_or(ChunkInfo()).version;
+    resume(handle);
+  };
   const ScopedTimer watchdog(executor_, executor_.now() + kHeldBackMax, [&] {
     PROBE("a move to another disk was abandoned");
     target->receives_from = executor_.now() + kAfterFailedMove;
     move->abandon();
     resumed = true;
-    resume(handle);
+    resume_unfinished();
   });
   co_await executor_.sleep(Duration::zero());  // operations that were let through reach the store first
   Result<> done = co_await std::move(steps).outcome();
   if (!done && move->clean_up()) tidy_due_ = true;
-  if (!resumed) resume(handle);
+  if (!resumed && done) resume(handle);
+  if (!resumed && !done) resume_unfinished();
   co_await std::move(done);
 }
 

@@ -197,6 +197,10 @@ Task<> DiskSet::take_back(Slot& slot) {
   });
   if (slot.stack && (!slot.stack->store.idle() || retired_.size() >= kRetiredMax)) co_return;
   Result<std::optional<DiskLabel>> label = co_await load_disk_label(*slot.given.disk).outcome();
+  if (label && !slot.owner.nil() && (!*label || (*label)->server != slot.owner)) {
+    slot.owner = {};
+    slot.missing = "the disk of another server has been removed; restart the chunkserver to use this directory";
+  }
   if (!label || !*label || (!slot.id.nil() && (*label)->disk != slot.id)) co_return;
   Result<> opened = co_await open_other(slot, Boot::another).outcome();
   if (!opened) {

@@ -36,10 +36,12 @@ void DeletionBudget::earn(std::uint64_t amount, std::uint64_t held, Instant now)
   withheld_ = earned - credit_;
 }
 
-void DeletionBudget::set_aside(std::uint64_t amount) {
-  amount = std::min(amount, credit_);
-  credit_ -= amount;
-  set_aside_ += amount;
+void DeletionBudget::set_aside(std::uint64_t amount, bool uncapped) {
+  const std::uint64_t granted = std::min(amount, credit_);
+  const std::uint64_t beyond_cap = uncapped ? std::min(amount - granted, withheld_) : 0;
+  credit_ -= granted;
+  withheld_ -= beyond_cap;
+  set_aside_ += granted + beyond_cap;
 }
 
 void DeletionBudget::spend(std::uint64_t amount, Instant now) {

@@ -45,7 +45,8 @@ class DeletionBudget {
 
   std::uint64_t credit() const { return credit_ + set_aside_; }
   void earn(std::uint64_t amount, std::uint64_t held, Instant now);
-  void set_aside(std::uint64_t amount);
+  // `uncapped`: it may also take what the cap has withheld.
+  void set_aside(std::uint64_t amount, bool uncapped);
   void spend(std::uint64_t amount, Instant now);
   // Gives up credit that is not set aside, because its chunk was paid for from another budget.
   void forfeit(std::uint64_t amount);

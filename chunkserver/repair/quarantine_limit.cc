@@ -44,15 +44,16 @@ void QuarantineLimit::came(Amount amount, Amount held, Instant now) {
   bytes_.earn(amount.bytes, held.bytes, now);
 }
 
-void QuarantineLimit::note_deleted(std::uint64_t length, Instant now) {
+void QuarantineLimit::note_deleted(std::uint64_t length, Instant now, const FreeSpace& space) {
   if (MUTANT("short_lived_chunks_use_up_limit")) return;
   expire(now);
+  const bool is_low = space.due_from_quarantine() > 0;
   if (!is_large(length)) {
-    small_.set_aside(1);
+    small_.set_aside(1, is_low);
     return;
   }
-  large_.set_aside(1);
-  bytes_.set_aside(length);
+  large_.set_aside(1, is_low);
+  bytes_.set_aside(length, is_low);
 }
 
 void QuarantineLimit::allow(std::uint64_t up_to, Instant until) {

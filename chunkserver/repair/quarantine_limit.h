@@ -16,6 +16,7 @@
 
 #include <cstdint>
 
+#include "base/disk/free_space.h"
 #include "chunkserver/repair/deletion_budget.h"
 
 namespace gfs::chunkserver {
@@ -52,11 +53,12 @@ class QuarantineLimit {
 
   // Counts chunks that began on this server, and the bytes by which chunks have grown.
   void came(Amount amount, Amount held, Instant now);
-  // The chunk of this replica has just been deleted.
-  void note_deleted(std::uint64_t length, Instant now);
+  // The chunk of this replica has just been deleted. While space is low, the cap on credit does not apply to it.
+  void note_deleted(std::uint64_t length, Instant now, const FreeSpace& space = {});
   // Replaces any earlier permission.
   void allow(std::uint64_t up_to, Instant until);
 
+  std::uint64_t chunk_size() const { return settings_.chunk_size; }
   Turnover turnover() const { return {large_.saved(), bytes_.saved(), small_.saved()}; }
   // Continues from what an earlier process had counted at `then`.
   void resume(const Turnover& earlier, Instant then);

@@ -137,10 +137,12 @@ Task<bus::NoteDropped::Reply> QuarantineService::note_dropped(bus::NoteDropped a
   }
   remember_earlier_lives(co_await time());
   count_arrivals();
+  const DiskSet::Totals totals = disks_.totals();
+  const FreeSpace space{totals.capacity, totals.free, limit_.chunk_size()};
   bus::NoteDropped::Reply reply;
   for (const ChunkHandle handle : ask.chunks) {
     const std::optional<ChunkInfo> held = disks_.find(handle);
-    if (held) limit_.note_deleted(held->length, executor_.now());
+    if (held) limit_.note_deleted(held->length, executor_.now(), space);
     reply.lengths.push_back(held ? held->length : 0);
   }
   co_return reply;

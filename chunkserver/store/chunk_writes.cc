@@ -428,6 +428,7 @@ void ChunkWrites::settle(Chunk* chunk) {
       break;
     }
     activity.in_flight.pop_front();
+    if (entry->change.length > chunk->length) growth_ += entry->change.length - chunk->length;
     commit(chunk, *entry);
     entry->outcome.set(chunk->length);
   }

@@ -3,6 +3,7 @@
 // Part of a ChunkStore, whose header has the rules that all parts keep.
 #pragma once
 
+#include <utility>
 #include <vector>
 
 #include "bus/messages/cluster/chunk_replicas.h"
@@ -50,6 +51,8 @@ class ChunkWrites {
   // chunk, or a write beyond its end. conflict: an append that is not at the end. malformed: an import. After any error
   // the chunk is as it was.
   Task<std::uint64_t> write(Mutation mutation);
+  // Returns the bytes by which mutations have extended chunks since the last call.
+  std::uint64_t take_growth() { return std::exchange(growth_, 0); }
 
   // For Recovery.
   void commit(Chunk* chunk, InFlight& entry);
@@ -79,6 +82,7 @@ class ChunkWrites {
   ChunkSyncs& syncs_;
   Checkpoints& checkpoints_;
   ChunkReads& reads_;
+  std::uint64_t growth_ = 0;
 };
 
 }  // namespace gfs::chunkserver

@@ -67,6 +67,7 @@ struct DroppedChunk {
   std::vector<ServerId> members;
   std::uint32_t index = 0;
   std::uint64_t length = 0;  // 0: not known
+  bool replaced = false;     // a restore has put a newer copy in its place; no user has deleted it
 };
 
 }  // namespace gfs::master

@@ -186,8 +186,6 @@ void GarbagePlanner::expect(ServerId server, ChunkHandle handle, bus::Garbage wh
   if (searched.candidates.contains(handle)) return;
   const bool is_orphan = why == bus::Garbage::orphan;
   const bool is_kept = is_orphan && is_of_earlier_epoch(state_.epoch(), handle);
-  // Until then the restore replaces chunks by their newer copies, which is no deletion by a user.
-  if (is_kept && !state_.epoch_confirmed()) return;
   if (!has_place(searched, length, is_kept && !hurries(server))) {
     if (!is_kept) searched.unlisted += length;
     return;

@@ -16,6 +16,7 @@ std::int64_t in_range(std::int64_t collected) { return std::clamp<std::int64_t>(
 void GarbageTally::note_dropped(const std::vector<DroppedChunk>& chunks) {
   std::set<ServerId> touched;
   for (const DroppedChunk& chunk : chunks) {
+    if (chunk.replaced) continue;  // it is kept like any orphan of an earlier epoch
     for (const ServerId member : chunk.members) {
       if (servers_.find(member) == nullptr) continue;
       const Held* held = servers_.held(member, chunk.handle);

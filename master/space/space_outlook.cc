@@ -123,6 +123,7 @@ RepairServers SpaceOutlook::repair_servers(const std::set<ServerId>& leaving, In
     found.staying.insert(id);
     if (server.session.nil() || from_.state.directives().spared(id, time)) continue;
     const SpaceAccount account = server.account();
+    if (account.now.capacity == 0 && !server.disks.empty()) continue;  // none of its disks can be written
     found.takers[id] = account.now.capacity == 0 ? UINT64_MAX : account.spare_after_purging();
   }
   return found;

@@ -180,6 +180,12 @@ std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::ui
   return gone.places;
 }
 
+void StateUpdate::drop_replaced_chunk(InodeId inode, std::uint32_t index) {
+  const std::size_t before = dropped_.size();
+  (void)drop_chunks(inode, index, index + 1);
+  for (std::size_t i = before; i < dropped_.size(); ++i) dropped_[i].replaced = true;
+}
+
 void StateUpdate::release_pack(ChunkHandle handle) {
   const std::optional<Chunk> chunk = chunks.find(handle);
   if (!chunk || chunk->shared() || !names.packs().contains(chunk->inode)) return;

@@ -81,6 +81,8 @@ class StateUpdate : private NamespaceObserver {
   }
   // Drops a file's chunks [first, end), and returns how many there were.
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
+  // Drops a chunk in whose place a restore puts a newer copy.
+  void drop_replaced_chunk(InodeId inode, std::uint32_t index);
   // Drops a pack if no file has a part of it, and no backup needs it.
   void release_pack(ChunkHandle handle);
   // Ends the holds of packs whose files moved out before that time, and of snapshots that expired before it

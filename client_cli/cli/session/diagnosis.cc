@@ -15,8 +15,8 @@ void warn_of_missing_space(Session& session) {
   const Result<bus::ClusterStatus::Reply> status = session.run<bus::ClusterStatus::Reply>(ask);
   if (!status || status->room.missing == 0) return;
   session.out().note(
-      fmt::format("warning: the servers lack {} for all replicas, so the copies stop early; add a machine or a disk, "
-                  "or remove files",
+      fmt::format("warning: the servers lack {} of disk space, so repair and drains cannot finish; add a machine or a "
+                  "disk, or remove files",
                   format_size(status->room.missing)));
 }
 

@@ -213,7 +213,9 @@ Task<> MachineRemoval::drain(bus::AskStop::Reply left, bool accept_fewer) {
     // Purging may still make room, unless the forecast or a long wait shows that it will not.
     if (left.chunks <= staying + left.without_room && (left.missing_bytes > 0 || is_stalled)) {
       if (accept_fewer) co_return;
-      if (left.missing_bytes > 0) co_await fail(does_not_fit(machine_.name, left));
+      if (left.missing_bytes > 0)
+        co_await fail(Code::refused, "{}; its chunkserver keeps draining until `server undrain`",
+                      does_not_fit(machine_.name, left).message);
     }
     if (is_stalled)
       co_await fail(Code::unavailable, "no chunk has left {} for {}; `gfs-cli why not-replicating` shows the reason",

@@ -238,6 +238,31 @@ TEST_F(ChunkMoves, ADiskThatFailsAtAnyStepLeavesNoWrongReplica) {
   }
 }
 
+TEST_F(ChunkMoves, ACopyLeftByAFailedMoveNeverPassesForCurrent) {
+  for (const std::size_t failing : {kOld, kNew}) {
+    bool running = true;
+    for (std::uint64_t steps = 0; running && !HasFailure(); ++steps) {
+      SCOPED_TRACE(fmt::format("after {} steps, disk {}", steps, failing));
+      running = interrupt_move(steps, true);
+      platters[failing]->set_faults({.fail_all = true});
+      world.run_for(100ms);
+      platters[failing]->set_faults({});
+      if (!world.run(grow(2, 0, "new"))) continue;
+      const bool is_on_new = disks().store_of(kChunk).space().capacity < 100 * kMiB;
+      start(is_on_new ? kNew : kOld);
+      EXPECT_EQ(held().version, Version{}) << "the other disk has a copy without the write";
+    }
+  }
+}
+
+TEST_F(ChunkMoves, WritesInAnyOrderCountTheChunksLengthAsGrowth) {
+  make_chunk(1000);
+  process->tasks.spawn(grow(2, 200'000, std::string(100'000, 'b')));
+  process->tasks.spawn(grow(3, 1000, std::string(199'000, 'a')));
+  world.run_for(1s);
+  EXPECT_EQ(disks().grown(), 300'000U);
+}
+
 TEST_F(ChunkMoves, AWriteAtAnyStepOfABackgroundMoveIsKept) {
   bool moved = false;
   for (std::uint64_t steps = 0; !moved && !HasFailure(); ++steps) {

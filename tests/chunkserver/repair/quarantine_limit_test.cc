@@ -167,6 +167,15 @@ TEST_F(LimitTest, DeletingAnImportEarnsNothing) {
   EXPECT_EQ(take(1000), 250U + 100U);
 }
 
+TEST_F(LimitTest, TheCapDoesNotKeepNewFilesOnAFullDisk) {
+  held = 0;
+  come(1000);
+  held += 1000;
+  const FreeSpace low{.capacity = 2100 * kWhole, .free = 100 * kWhole};
+  for (int i = 0; i < 2000; ++i) limit.note_deleted(kWhole, now, low);
+  EXPECT_EQ(take(2000), 1000U + 100U) << "what came today, and the allowance";
+}
+
 TEST_F(LimitTest, TinyReplicasLeaveTheLimitToLargeOnes) {
   tiny = 1000;
   EXPECT_EQ(take(1000, kTiny), 100U);

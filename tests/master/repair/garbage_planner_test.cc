@@ -290,7 +290,6 @@ TEST_F(GarbagePlannerTest, HandlesOfAnEarlierEpochAreNoGarbage) {
 TEST_F(GarbagePlannerTest, AFullDiskGetsRidOfWhatWasDeletedAfterARestore) {
   const ChunkHandle deleted = orphan(), unexplained = orphan();
   ASSERT_TRUE(state.apply({{}, BeginEpochOp{2}}).ok());
-  ASSERT_TRUE(state.apply({{}, ConfirmEpochOp{2}}).ok());
   planner.expect(server(1), deleted, bus::Garbage::orphan, 100);
   const std::vector<bus::ListHeld::Held> held{{deleted, {1}, {1}}, {unexplained, {1}, {1}}};
   EXPECT_TRUE(look(1, held).empty());
