@@ -131,8 +131,8 @@ struct Chunk {
   Holes holes;
   SkippedRanges skipped;
 
-  bool current = false;  // it has taken a version or a mutation from a primary since the store was opened
-  bool leaving = false;  // its files are being moved into or out of quarantine
+  bool current = false;     // it has taken a version or a mutation from a primary since the store was opened
+  bool leaving = false;     // its files are being moved into or out of quarantine
   bool superseded = false;  // by a move: the replica that counts is on another disk
   std::unique_ptr<Activity> activity;
   std::shared_ptr<Copy> copy;
