@@ -248,9 +248,11 @@ TEST_F(ChunkMoves, ACopyLeftByAFailedMoveNeverPassesForCurrent) {
       world.run_for(100ms);
       platters[failing]->set_faults({});
       if (!world.run(grow(2, 0, "new"))) continue;
-      const bool is_on_new = disks().store_of(kChunk).space().capacity < 100 * kMiB;
-      start(is_on_new ? kNew : kOld);
-      EXPECT_EQ(held().version, Version{}) << "the other disk has a copy without the write";
+      model.replace(0, 3, "new");
+      for (const std::size_t missing : {kOld, kNew}) {
+        start(missing);
+        EXPECT_TRUE(held().version.value == 0 || content() == model) << "without disk " << missing;
+      }
     }
   }
 }
