@@ -31,7 +31,7 @@ RESTORED = "type", "mode", "uid", "gid", "target", "xattrs"
 RESTORED_OF_FILES = *RESTORED, "size", "mtime_ms", "mtime_ns", "replicas", "ack", "content"
 # No master or chunkserver takes these as requests at its control address.
 NOT_SERVED = {"event", "shadow.promote", "gossip.ping", "gossip.ack", "gossip.nack", "gossip.probe_for",
-              "gossip.exchange"}
+              "gossip.exchange", "server.push_marker"}
 
 
 def database_and_newer_wal(directory):
