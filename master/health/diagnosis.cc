@@ -179,7 +179,7 @@ class HealthFindings {
     }
     add(one, "GFS_DISKS_BAD",
         fmt::format("does not use {}, which is a disk of server {}, unknown in this cluster", disk.name, disk.owner),
-        "Remove the disk from `data`, or empty it if its chunks are no longer needed.");
+        "Remove the disk from the data setting, or empty it if its chunks are no longer needed.");
   }
 
   // Cursors belong to no machine, so they share one finding, and one alert.
