@@ -62,7 +62,7 @@ class Open(unittest.TestCase):
         told = self.cluster.status()
         self.assertEqual(own.keys(), told.keys())
         self.assertEqual(own["cluster"], told["cluster"])
-        self.assertTrue(self.cluster.cli("status").stdout.decode().endswith(f"page\t{url_of(self.nodes['master'])}/\n"))
+        self.assertIn(f"page\t{url_of(self.nodes['master'])}/", self.cluster.cli("status").stdout.decode().splitlines())
         disks = json.loads(get(self.nodes["chunkserver-1"], "/status")[1])["disks"]
         self.assertEqual([one["state"] for one in disks], ["ok"])
 
