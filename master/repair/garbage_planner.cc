@@ -195,6 +195,12 @@ void GarbagePlanner::expect(ServerId server, ChunkHandle handle, bus::Garbage wh
   searched.candidates.emplace(handle, candidate);
 }
 
+void GarbagePlanner::retract(ServerId server, ChunkHandle handle) {
+  Searched& searched = searched_[server];
+  const auto found = searched.candidates.find(handle);
+  if (found != searched.candidates.end()) erase(searched, found);
+}
+
 void GarbagePlanner::measure(ServerId server, ChunkHandle handle, std::uint64_t expected, std::uint64_t length) {
   Searched& searched = searched_[server];
   const auto found = searched.candidates.find(handle);

@@ -65,6 +65,8 @@ class GarbagePlanner {
              bool with_refused = true);
   // The replica has just become useless. Its bytes count at once, but only look() decides that it goes.
   void expect(ServerId server, ChunkHandle handle, bus::Garbage why, std::uint64_t length);
+  // The server has become a member again, so its replica is no garbage.
+  void retract(ServerId server, ChunkHandle handle);
   // Corrects the length that expect() was given.
   void measure(ServerId server, ChunkHandle handle, std::uint64_t expected, std::uint64_t length);
   // An earlier leader knew of this much garbage. It counts until the server's replicas have been listed once.

@@ -65,6 +65,11 @@ void GarbageTally::note_moved_away(ServerId server, ChunkHandle handle, std::uin
   publish(server);
 }
 
+void GarbageTally::note_moved_to(ServerId server, ChunkHandle handle) {
+  planner_.retract(server, handle);
+  publish(server);
+}
+
 void GarbageTally::note_heartbeat(const bus::Heartbeat& beat) {
   Tally& tally = tallies_[beat.server];
   const std::int64_t collected = in_range(beat.collected_bytes), goal = in_range(beat.collected_goal);

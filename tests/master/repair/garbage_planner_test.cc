@@ -337,6 +337,13 @@ TEST_F(GarbagePlannerTest, ExpectedGarbageCountsAtOnceButWaitsItsTime) {
   EXPECT_TRUE(goes(1, handle));
 }
 
+TEST_F(GarbagePlannerTest, AReplicaWhoseChunkMovesBackStopsCountingAtOnce) {
+  const ChunkHandle handle = orphan();
+  planner.expect(server(1), handle, bus::Garbage::stale, 100);
+  planner.retract(server(1), handle);
+  EXPECT_EQ(planner.counts(server(1)).bytes, 0U);
+}
+
 TEST_F(GarbagePlannerTest, AMasterThatJustStartedCollectsNothing) {
   GarbagePlanner young(state, servers, 10min, now);
   EXPECT_EQ(young.held_back(now), "") << "all have reported";
