@@ -198,7 +198,8 @@ void QuarantineService::remember_earlier_lives(std::int64_t now_ms) {
   if (std::exchange(remembered_, true)) return;
   const Instant now = executor_.now();
   const auto when = [&](WallMs time) { return now - std::chrono::milliseconds(std::max<WallMs>(now_ms - time, 0)); };
-  if (earlier_ && (earlier_->time > now_ms || earlier_->time < now_ms - to_ms(settings_.quarantine))) earlier_.reset();
+  // The file's time may be in the future, because an election or a restart sets the master's time back.
+  if (earlier_ && earlier_->time < now_ms - to_ms(settings_.quarantine)) earlier_.reset();
   if (earlier_) limit_.resume(earlier_->turnover, when(earlier_->time));
   // Replicas that went after the file was written.
   std::vector<Quarantined> later = disks_.quarantined().page({}, 0, SIZE_MAX);

@@ -2,6 +2,8 @@
 // would go without an operator's permission, and unlinks nothing too early.
 #include <gmock/gmock.h>
 
+#include <numeric>
+
 #include "bus/messages/cluster/garbage_collection.h"
 #include "tests/chunkserver/server_fixture.h"
 
@@ -97,6 +99,18 @@ TEST_F(QuarantineScenario, C21_ManyReplicasNeedAnOperatorsPermission) {
   EXPECT_EQ(order(bus::AllowCollection{{}, 10, 8ull * 24 * 3600 * 1000}).error().code, Code::invalid_argument);
   world.run_for(1h);
   EXPECT_THAT(collect({5}), ElementsAre(Done::refused)) << "half of the replicas are in quarantine";
+}
+
+TEST_F(QuarantineScenario, CreditSurvivesARestartThatSetsTheMastersTimeBack) {
+  Settings settings;
+  settings.collect_limit = 10;
+  start_with(40, settings);
+  world.run_for(11min);
+  master.now_ms -= to_ms(Duration(1h));
+  restart(0, settings);
+  std::vector<std::uint64_t> handles(20);
+  std::iota(handles.begin(), handles.end(), 1);
+  EXPECT_THAT(collect(handles), testing::Each(Done::quarantined));
 }
 
 TEST_F(QuarantineScenario, MovedReplicasLeaveTheLimitToDeletions) {
