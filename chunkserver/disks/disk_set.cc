@@ -210,7 +210,7 @@ Task<std::uint64_t> DiskSet::write(Mutation mutation) {
   if (must_wait(mutation.handle, mutation.bytes.size())) co_await wait_for_move(mutation.handle);
   while (held_back_.contains(mutation.handle)) co_await wait_for_move(mutation.handle);
   co_await takes_mutations(mutation.handle);
-  if (!on_two_disks_.empty()) co_await check_single_copy(mutation);
+  if (slots_.size() > 1) co_await check_single_copy(mutation);
   mutation.may_fill_hole = log_level_ >= kLevelOfHoleFills;
   if (Stack* stack = holder(mutation.handle)) stack->in_use_until = executor_.now() + kInUseFor;
   const ChunkHandle handle = mutation.handle;
@@ -362,7 +362,7 @@ Task<> DiskSet::tidy(WallMs now) {
         const Result<> away =
             co_await stack->store.moves().quarantine(one.handle, one.version, one.fence, Garbage::stale, now).outcome();
         tidy_due_ = tidy_due_ || !away;
-        if (away) on_two_disks_.erase(one.handle);
+        if (away) unsure_moves_.erase(one.handle);
       }
     }
   }

@@ -231,8 +231,8 @@ class DiskSet {
   bool must_wait(ChunkHandle handle, std::uint64_t bytes);
   Future<void> wait_for_move(ChunkHandle handle);
   void resume(ChunkHandle handle);
-  // io_error: a failed move may have left a second copy at the mutation's version.
-  Result<> check_single_copy(const Mutation& mutation);
+  // io_error: a failed or interrupted move may have left a second copy at the mutation's version.
+  Result<> check_single_copy(const Mutation& mutation) const;
   Task<> move_for_room(ChunkHandle handle, std::uint64_t bytes, std::unique_ptr<Moving> moving);
   Task<> move_for_balance(ChunkHandle handle, std::unique_ptr<Moving> moving, ChunkMove::Throttle throttle);
   Task<> while_held_back(ChunkHandle handle, ChunkMove* move, Stack* target, Task<> steps);
@@ -285,7 +285,7 @@ class DiskSet {
   };
   std::map<ChunkHandle, Placement> coming_;
   std::map<ChunkHandle, WaitList<>> held_back_;  // operations that wait for the move of their chunk
-  std::map<ChunkHandle, Version> on_two_disks_;  // after a failed move, and at which version
+  std::map<ChunkHandle, Version> unsure_moves_;  // failed moves that may have left a copy, with its version
   std::uint64_t opened_ = 0;
   bool closed_ = false;
   std::uint32_t log_level_ = 0;

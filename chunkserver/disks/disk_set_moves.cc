@@ -106,15 +106,16 @@ void DiskSet::resume(ChunkHandle handle) {
 
 // The second copy would miss the mutation, and pass for current if the other disk were lost. The error makes the master
 // grant a new version.
-Result<> DiskSet::check_single_copy(const Mutation& mutation) {
-  const auto found = on_two_disks_.find(mutation.handle);
-  if (found == on_two_disks_.end()) return {};
-  if (mutation.version == found->second) {
-    return fail(Code::io_error, "chunk {} version {}: its move to another disk has failed, so it needs a new version",
-                mutation.handle, mutation.version);
-  }
-  if (find(mutation.handle).value_or(ChunkInfo()).version > found->second) on_two_disks_.erase(found);
-  return {};
+Result<> DiskSet::check_single_copy(const Mutation& mutation) const {
+  const auto has_version = [&mutation](const Slot& slot) {
+    const std::optional<ChunkInfo> held = slot.stack ? slot.stack->store.chunks().known(mutation.handle) : std::nullopt;
+    return held && !held->superseded && held->version == mutation.version;
+  };
+  const auto unsure = unsure_moves_.find(mutation.handle);
+  const bool is_unsure = unsure != unsure_moves_.end() && unsure->second == mutation.version;
+  if (!is_unsure && std::ranges::count_if(slots_, has_version) < 2) return {};
+  return fail(Code::io_error, "chunk {} version {}: its move to another disk did not finish, so it needs a new version",
+              mutation.handle, mutation.version);
 }
 
 DiskSet::Moving::Moving(Ends ends, std::uint64_t bytes) : source(ends.source), target(ends.target), reserved(bytes) {
@@ -163,7 +164,9 @@ Task<> DiskSet::move_for_balance(ChunkHandle handle, std::unique_ptr<Moving> mov
 Task<> DiskSet::while_held_back(ChunkHandle handle, ChunkMove* move, Stack* target, Task<> steps) {
   bool resumed = false;
   const auto resume_unfinished = [&] {
-    if (move->may_be_on_both()) on_two_disks_[handle] = find(handle).value_or(ChunkInfo()).version;
+    const auto version_of = [this](ChunkHandle one) { return find(one).value_or(ChunkInfo()).version; };
+    std::erase_if(unsure_moves_, [&](const auto& one) { return version_of(one.first) != one.second; });
+    if (move->may_be_on_both()) unsure_moves_[handle] = version_of(handle);
     resume(handle);
   };
   const ScopedTimer watchdog(executor_, executor_.now() + kHeldBackMax, [&] {

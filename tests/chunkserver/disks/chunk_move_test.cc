@@ -117,6 +117,20 @@ class ChunkMoves : public StoreTest {
     EXPECT_FALSE(info.suspect || info.damaged);
     EXPECT_EQ(world.run(disks().store_of(kChunk).reads().records(kChunk)).value().size(), 1u);
   }
+  void expect_no_stale_copy() {
+    for (const std::size_t missing : {kOld, kNew}) {
+      start(missing);
+      EXPECT_TRUE(held().version.value == 0 || content() == model) << "without disk " << missing;
+    }
+  }
+  // Like interrupt_move(), but the disk fails for a moment at that step.
+  bool fail_during_move(std::size_t disk, std::uint64_t steps) {
+    const bool running = interrupt_move(steps, true);
+    platters[disk]->set_faults({.fail_all = true});
+    world.run_for(100ms);
+    platters[disk]->set_faults({});
+    return running;
+  }
 
   static constexpr ServerId kPrimary{{5}};
   Random random{4};
@@ -226,10 +240,7 @@ TEST_F(ChunkMoves, ADiskThatFailsAtAnyStepLeavesNoWrongReplica) {
     bool running = true;
     for (std::uint64_t steps = 0; running && !HasFailure(); ++steps) {
       SCOPED_TRACE(fmt::format("after {} steps, disk {}", steps, failing));
-      running = interrupt_move(steps, true);
-      platters[failing]->set_faults({.fail_all = true});
-      world.run_for(100ms);
-      platters[failing]->set_faults({});
+      running = fail_during_move(failing, steps);
       if (world.run(grow(2, 0, "new"))) model.replace(0, 3, "new");
       EXPECT_TRUE(content() == model) << content().substr(0, 100);
       start();
@@ -243,17 +254,24 @@ TEST_F(ChunkMoves, ACopyLeftByAFailedMoveNeverPassesForCurrent) {
     bool running = true;
     for (std::uint64_t steps = 0; running && !HasFailure(); ++steps) {
       SCOPED_TRACE(fmt::format("after {} steps, disk {}", steps, failing));
-      running = interrupt_move(steps, true);
-      platters[failing]->set_faults({.fail_all = true});
-      world.run_for(100ms);
-      platters[failing]->set_faults({});
+      running = fail_during_move(failing, steps);
       if (!world.run(grow(2, 0, "new"))) continue;
       model.replace(0, 3, "new");
-      for (const std::size_t missing : {kOld, kNew}) {
-        start(missing);
-        EXPECT_TRUE(held().version.value == 0 || content() == model) << "without disk " << missing;
-      }
+      expect_no_stale_copy();
     }
+  }
+}
+
+TEST_F(ChunkMoves, ACopyLeftByARestartNeverPassesForCurrent) {
+  for (std::uint64_t steps = 0; interrupt_move(steps, true) && !HasFailure(); ++steps) {
+    SCOPED_TRACE(fmt::format("after {} steps", steps));
+    start();
+    if (!world.run(grow(2, 0, "new"))) {
+      tidy_and_purge();
+      ASSERT_TRUE(world.run(grow(2, 0, "new")));
+    }
+    model.replace(0, 3, "new");
+    expect_no_stale_copy();
   }
 }
 
