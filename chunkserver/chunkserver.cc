@@ -140,7 +140,9 @@ struct ChunkServer::Parts {
   Task<> report_damage();
   Task<> stop();
   Result<> listen();
-  void serve(ServerId self);
+  void connect_data_path(ServerId self);
+  void connect_to_master(ServerId self);
+  void serve();
   void join_gossip(ServerId self);
   Task<> find_members();
   void give_up(Error error);
@@ -247,7 +249,9 @@ Task<> ChunkServer::Parts::start() {
   for_heartbeats.rack = settings.rack;
   for_heartbeats.name = settings.name;
   services = std::make_unique<Services>(*this, identity, std::move(for_heartbeats));
-  serve(self);
+  connect_data_path(self);
+  connect_to_master(self);
+  serve();
   if (key_watch) {
     services->heartbeats.on_leader = [this](const bus::Address& leader) {
       if (key_watch) key_watch->prefer(leader);
@@ -296,7 +300,7 @@ Task<> ChunkServer::Parts::report_damage() {
   }
 }
 
-void ChunkServer::Parts::serve(ServerId self) {
+void ChunkServer::Parts::connect_data_path(ServerId self) {
   Services& to = *services;
   to.replica.on_peers = [&to](const std::vector<bus::Address>& peers) { to.pushes.expect(peers); };
   to.replica.on_fenced = [&to](ChunkHandle handle, Version version) {
@@ -320,6 +324,15 @@ void ChunkServer::Parts::serve(ServerId self) {
       settings.on_applied(self, handle, version, serial, id);
     };
   }
+  to.scrubber.is_mutating =
+      to.inspections.is_mutating = [&to](ChunkHandle handle) { return to.order.is_mutating(handle); };
+  // Every other wait of a handler has a timeout of its own.
+  endpoint.set_progress_check(
+      [this, &to](ChunkHandle handle) { return !store.stalled(handle) && to.order.members_answer(handle); });
+}
+
+void ChunkServer::Parts::connect_to_master(ServerId self) {
+  Services& to = *services;
   // A restored master may not know the chunks that clients are writing to, so they must ask it again.
   to.heartbeats.on_new_epoch = [&to] { to.order.freeze_all(); };
   to.heartbeats.on_comparison = [&to](SessionId session) { to.gate.expect(session); };
@@ -338,16 +351,11 @@ void ChunkServer::Parts::serve(ServerId self) {
                                to.heartbeats.master_says());
     });
   }
-  to.scrubber.is_mutating =
-      to.inspections.is_mutating = [&to](ChunkHandle handle) { return to.order.is_mutating(handle); };
   to.heartbeats.add_measurements = [&to](bus::Heartbeat& beat) {
     beat.delays = to.order.delays().take();
     beat.link_rate = to.link_tests.recent_result();
     beat.collected_bytes = to.quarantine.collected_bytes();
   };
-  // Every other wait of a handler has a timeout of its own.
-  endpoint.set_progress_check(
-      [this, &to](ChunkHandle handle) { return !store.stalled(handle) && to.order.members_answer(handle); });
   endpoint.guard_orders([&to](const bus::Peer& from) { return to.heartbeats.check_order(from); });
   to.quarantine.on_turn = [this, &to] {
     to.copies.forget_old_copies();
@@ -361,6 +369,10 @@ void ChunkServer::Parts::serve(ServerId self) {
     to.growth.changed(handle);
     if (settings.on_collected) settings.on_collected(self, handle, version, why == Garbage::orphan, index);
   };
+}
+
+void ChunkServer::Parts::serve() {
+  Services& to = *services;
   to.quarantine.serve(endpoint);
   to.node.serve();
   to.port_probes.serve();

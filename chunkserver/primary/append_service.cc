@@ -26,6 +26,24 @@ Result<> check_end(const PrimaryChunk& chunk, std::uint64_t chunk_size, std::uin
   return fail(Code::conflict, "chunk {}: the file ends at byte {}, not at {}", chunk.handle, end, expected);
 }
 
+Result<bus::AppendChunk::Reply> answer_repeat(const PrimaryChunk& chunk, const AppendRecord& record,
+                                              const AppendRecords::Ask& question) {
+  PROBE("a repeated append was answered from its record");
+  // Clients before 0.6.0 do not read a repeated record back.
+  // The retry of a running append may count as done before the truncation, but a later replay expects its records.
+  if (record.index == chunk.configuration.index && record.offset + record.size > chunk.end &&
+      question.asked_ms > record.time_ms) {
+    return fail(Code::record_expired, "append {}: a truncation has removed it; append it with a new writer id",
+                question.id.text());
+  }
+  bus::AppendChunk::Reply reply{record.index, record.offset, chunk.end, true};
+  if (record.size != question.size || record.digest != question.digest) {
+    reply.other_size = record.size;
+    reply.other_digest = record.digest;
+  }
+  return reply;
+}
+
 }  // namespace
 
 Result<std::uint64_t> AppendService::size_of(const bus::AppendChunk& ask) {
@@ -86,6 +104,14 @@ Task<bus::AppendChunk::Reply> AppendService::append(bus::AppendChunk ask, bus::C
   co_return std::move(reply);
 }
 
+struct AppendService::Append {
+  const bus::AppendChunk& ask;
+  AppendRecords::Ask question;
+  Instant until;  // of the waits for its bytes and for its writer's previous batch
+  DelayedChunks::Request& request;
+  std::optional<Batch> batch = std::nullopt;
+};
+
 Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, bus::Caller caller) {
   const RequestId id = caller.request;
   if (id.client.nil() || id.sequence == 0)
@@ -97,111 +123,118 @@ Task<bus::AppendChunk::Reply> AppendService::append_once(bus::AppendChunk ask, b
   question.digest = ask.digest;
   question.previous = ask.previous;
   question.asked_ms = ask.asked_ms;
-  Executor& executor = endpoint_.executor();
-  const Instant until = std::min(executor.now() + order_.settings().data_wait, caller.deadline);
+  const Instant until = std::min(endpoint_.executor().now() + order_.settings().data_wait, caller.deadline);
   DelayedChunks::Request request(order_.delays(), ask.handle, id);
-  std::optional<Batch> batch;
-  PrimaryOrder::Chunk chunk;
+  Append append{.ask = ask, .question = question, .until = until, .request = request};
   while (true) {
-    chunk = co_await order_.primary_of(ask.handle, ask.version);
-    // Only now is the master's time known: a server that has not registered yet is not a primary.
-    if (ask.asked_ms > std::max(master_.master_now(), master_.append_now()) + kSkewMaxMs) {
-      co_await fail(Code::invalid_argument, "chunk {}: an append dated {} ms, but the master's time is {} ms",
-                    ask.handle, ask.asked_ms, master_.append_now());
-    }
-    co_await order_.check_current(chunk);
-    co_await import(chunk);
-    if (chunk->pending_ids.contains(id)) break;
-    const std::uint64_t changes = chunk->changes;
-    auto client = chunk->appending.find(id.client);
-    const std::uint64_t last = client == chunk->appending.end() ? 0 : client->second.last;
-    Result<std::optional<AppendRecord>> known =
-        co_await disks_.store_of(ask.handle).reads().check_append(ask.handle, question, last).outcome();
-    if (!known && known.error().code == Code::record_expired) {
-      const Result<AppendRecords> records = co_await disks_.store_of(ask.handle).reads().records(ask.handle).outcome();
-      if (records && records->expired_ms() > master_.append_now())
-        master_.report_future_appends(records->latest_ms() + 1);
-    }
-    if (chunk->ended || chunk->changes != changes) continue;  // the state may have changed: check again
-    if (!known && MUTANT("order_ignored") && known.error().code != Code::invalid_argument)
-      known = std::optional<AppendRecord>();
-    const bool before_its_turn = !known && known.error().code == Code::out_of_sequence;
-    const bool news = before_its_turn || (known && !*known);
-    if (news && !chunk->sealed) co_await order_.unfrozen(*chunk);
-    if (before_its_turn && executor.now() < until && chunk->closed == 0) {
-      PROBE("an append came before its writer's previous one");
-      co_await arrival(chunk, until);
-      continue;
-    }
-    if (!known) co_await fail(std::move(known));
-    if (*known && !MUTANT("repeat_executed")) {
-      PROBE("a repeated append was answered from its record");
-      const AppendRecord& record = **known;
-      std::uint64_t length = chunk->end;
-      // Clients before 0.6.0 do not read a repeated record back.
-      // The retry of a running append may count as done before the truncation, but a later replay expects its records.
-      if (record.index == chunk->configuration.index && record.offset + record.size > length &&
-          ask.asked_ms > record.time_ms) {
-        co_await fail(Code::record_expired, "append {}: a truncation has removed it; append it with a new writer id",
-                      id.text());
-      }
-      bus::AppendChunk::Reply reply{record.index, record.offset, length, true};
-      if (record.size != question.size || record.digest != question.digest) {
-        reply.other_size = record.size;
-        reply.other_digest = record.digest;
-      }
-      co_return reply;
-    }
-    if (ask.size > 0) co_await check_end(*chunk, order_.settings().chunk_size, ask.at);
-    const Result<> readable = co_await order_.readable_around(chunk, chunk->end, question.size).outcome();
-    if (chunk->ended || chunk->changes != changes) continue;
-    // Bytes after a lost block could not be read, either.
-    const bool full = chunk->end + question.size > order_.settings().chunk_size || !readable;
-    const bool sealing = seals_.flies(key_of(*chunk));
-    const bool cutting = chunk->closed > 0 && !sealing;
-    if (cutting) co_await fail(Code::overloaded, "chunk {}: it is being truncated", ask.handle);
-    if (chunk->sealed || chunk->sealing || sealing || full) {
-      co_await seal(chunk);
-      co_await fail(Code::sealed, "chunk {}: it is sealed at {} bytes", ask.handle, chunk->end);
-    }
-    if (!batch) {
-      batch = co_await gather(ask, id, question.size, until);
-      if (ask.payload.empty()) continue;  // it may have waited for the push
-    }
-    Result<> clear = co_await order_.retry_refused(chunk).outcome();
-    if (!clear) co_await fail(std::move(clear));
-    if (chunk->ended || chunk->changes != changes) continue;
-    co_await order_.room(*chunk);
-    Result<> fits = disks_.room_for(ask.handle, question.size);
-    if (!fits) co_await order_.give_way(chunk, std::move(fits).error());
-    // The last check: nothing is awaited from here to order().
-    co_await order_.primary_of(ask.handle, ask.version);
-    Mutation mutation;
-    mutation.id = id;
-    mutation.what = MutationKind::append;
-    mutation.offset = chunk->end;
-    mutation.digest = ask.digest;
-    mutation.count = question.count;
-    mutation.index = chunk->configuration.index;
-    // Not before `asked_ms`: otherwise the record could expire while a repeat of the request is still allowed.
-    mutation.time_ms = std::max(master_.append_now(), ask.asked_ms);
-    mutation.checksums = placed_checksums(chunk->end, batch->bytes, batch->wire);
-    mutation.sync_follows = ask.sync;
-    const bool with_bytes = !ask.payload.empty();
-    mutation.bytes = std::move(batch->bytes);
-    Result<std::shared_ptr<OrderedWrite>> ordered = order_.order(chunk, std::move(mutation), std::move(batch->wire),
-                                                                 with_bytes ? Delivery::attached : Delivery::pushed);
-    co_await std::move(ordered);
-    break;
+    if (Answer answer = co_await try_append(&append)) co_return std::move(*answer);
   }
-  std::shared_ptr<OrderedWrite> write = chunk->pending.at(chunk->pending_ids.at(id));
+}
+
+Task<AppendService::Answer> AppendService::try_append(Append* append) {
+  const bus::AppendChunk& ask = append->ask;
+  const AppendRecords::Ask& question = append->question;
+  const PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
+  // Only now is the master's time known: a server that has not registered yet is not a primary.
+  if (ask.asked_ms > std::max(master_.master_now(), master_.append_now()) + kSkewMaxMs) {
+    co_await fail(Code::invalid_argument, "chunk {}: an append dated {} ms, but the master's time is {} ms", ask.handle,
+                  ask.asked_ms, master_.append_now());
+  }
+  co_await order_.check_current(chunk);
+  co_await import(chunk);
+  if (chunk->pending_ids.contains(question.id)) co_return co_await await_ordered(append, chunk);
+  const std::uint64_t changes = chunk->changes;
+  auto client = chunk->appending.find(question.id.client);
+  const std::uint64_t last = client == chunk->appending.end() ? 0 : client->second.last;
+  Result<std::optional<AppendRecord>> known =
+      co_await disks_.store_of(ask.handle).reads().check_append(ask.handle, question, last).outcome();
+  if (!known && known.error().code == Code::record_expired) co_await report_future_records(ask.handle);
+  if (chunk->ended || chunk->changes != changes) co_return std::nullopt;
+  if (!known && MUTANT("order_ignored") && known.error().code != Code::invalid_argument)
+    known = std::optional<AppendRecord>();
+  const bool before_its_turn = !known && known.error().code == Code::out_of_sequence;
+  const bool news = before_its_turn || (known && !*known);
+  if (news && !chunk->sealed) co_await order_.unfrozen(*chunk);
+  if (before_its_turn && endpoint_.executor().now() < append->until && chunk->closed == 0) {
+    PROBE("an append came before its writer's previous one");
+    co_await arrival(chunk, append->until);
+    co_return std::nullopt;
+  }
+  if (!known) co_await fail(std::move(known));
+  if (*known && !MUTANT("repeat_executed")) co_return co_await answer_repeat(*chunk, **known, question);
+  co_return co_await append_new(append, chunk, changes);
+}
+
+Task<> AppendService::report_future_records(ChunkHandle handle) {
+  const Result<AppendRecords> records = co_await disks_.store_of(handle).reads().records(handle).outcome();
+  if (records && records->expired_ms() > master_.append_now()) master_.report_future_appends(records->latest_ms() + 1);
+}
+
+Task<AppendService::Answer> AppendService::append_new(Append* append, PrimaryOrder::Chunk chunk,
+                                                      std::uint64_t changes) {
+  const bus::AppendChunk& ask = append->ask;
+  const std::uint64_t size = append->question.size;
+  const auto has_changed = [&] { return chunk->ended || chunk->changes != changes; };
+  if (ask.size > 0) co_await check_end(*chunk, order_.settings().chunk_size, ask.at);
+  const Result<> readable = co_await order_.readable_around(chunk, chunk->end, size).outcome();
+  if (has_changed()) co_return std::nullopt;
+  // Bytes after a lost block could not be read, either.
+  const bool full = chunk->end + size > order_.settings().chunk_size || !readable;
+  const bool sealing = seals_.flies(key_of(*chunk));
+  const bool cutting = chunk->closed > 0 && !sealing;
+  if (cutting) co_await fail(Code::overloaded, "chunk {}: it is being truncated", ask.handle);
+  if (chunk->sealed || chunk->sealing || sealing || full) {
+    co_await seal(chunk);
+    co_await fail(Code::sealed, "chunk {}: it is sealed at {} bytes", ask.handle, chunk->end);
+  }
+  if (!append->batch) {
+    append->batch = co_await gather(ask, append->question.id, size, append->until);
+    if (ask.payload.empty()) co_return std::nullopt;  // it may have waited for the push
+  }
+  Result<> clear = co_await order_.retry_refused(chunk).outcome();
+  if (!clear) co_await fail(std::move(clear));
+  if (has_changed()) co_return std::nullopt;
+  co_await order_.room(*chunk);
+  Result<> fits = disks_.room_for(ask.handle, size);
+  if (!fits) co_await order_.give_way(chunk, std::move(fits).error());
+  // The last check: nothing is awaited from here to order().
+  co_await order_.primary_of(ask.handle, ask.version);
+  co_await order_batch(*append, chunk);
+  co_return co_await await_ordered(append, chunk);
+}
+
+Result<> AppendService::order_batch(Append& append, const PrimaryOrder::Chunk& chunk) {
+  const bus::AppendChunk& ask = append.ask;
+  Batch& batch = *append.batch;
+  Mutation mutation;
+  mutation.id = append.question.id;
+  mutation.what = MutationKind::append;
+  mutation.offset = chunk->end;
+  mutation.digest = ask.digest;
+  mutation.count = append.question.count;
+  mutation.index = chunk->configuration.index;
+  // Not before `asked_ms`: otherwise the record could expire while a repeat of the request is still allowed.
+  mutation.time_ms = std::max(master_.append_now(), ask.asked_ms);
+  mutation.checksums = placed_checksums(chunk->end, batch.bytes, batch.wire);
+  mutation.sync_follows = ask.sync;
+  mutation.bytes = std::move(batch.bytes);
+  const Delivery delivery = ask.payload.empty() ? Delivery::pushed : Delivery::attached;
+  Result<std::shared_ptr<OrderedWrite>> ordered =
+      order_.order(chunk, std::move(mutation), std::move(batch.wire), delivery);
+  if (!ordered) return fail(std::move(ordered));
+  return {};
+}
+
+Task<bus::AppendChunk::Reply> AppendService::await_ordered(Append* append, PrimaryOrder::Chunk chunk) {
+  const AppendRecords::Ask& question = append->question;
+  std::shared_ptr<OrderedWrite> write = chunk->pending.at(chunk->pending_ids.at(question.id));
   const Mutation& ordered = write->mutation;
-  if (ordered.what != MutationKind::append || ordered.digest != ask.digest || ordered.count != question.count ||
+  if (ordered.what != MutationKind::append || ordered.digest != question.digest || ordered.count != question.count ||
       ordered.bytes.size() != question.size) {
-    co_await fail(Code::invalid_argument, "chunk {}: this request id was used for another append", ask.handle);
+    co_await fail(Code::invalid_argument, "chunk {}: this request id was used for another append", chunk->handle);
   }
   co_await order_.done(chunk, write);
-  request.succeeded(write->at_disk);
+  append->request.succeeded(write->at_disk);
   bus::AppendChunk::Reply reply{ordered.index, ordered.offset, write->length, false};
   reply.load = pushes_.load(write->at_disk, chunk->others);
   // All that is in flight when the chunk becomes full must be sent again, to the next one.

@@ -10,6 +10,7 @@
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once
 
+#include <optional>
 #include <utility>
 
 #include "base/runtime/single_flight.h"
@@ -43,8 +44,18 @@ class AppendService {
     Bytes bytes;
     std::vector<std::uint32_t> wire;  // one checksum per piece, as sent
   };
+  struct Append;                                          // a request on its way through the steps below
+  using Answer = std::optional<bus::AppendChunk::Reply>;  // nothing: the chunk may have changed, so try again
 
   Task<bus::AppendChunk::Reply> append_once(bus::AppendChunk ask, bus::Caller caller);
+  // Joins a running append, answers a repeat, or waits for the writer's previous batch. Otherwise it is new.
+  Task<Answer> try_append(Append* append);
+  // `changes`: those of the chunk when the batch was found to be new.
+  Task<Answer> append_new(Append* append, PrimaryOrder::Chunk chunk, std::uint64_t changes);
+  Result<> order_batch(Append& append, const PrimaryOrder::Chunk& chunk);
+  Task<bus::AppendChunk::Reply> await_ordered(Append* append, PrimaryOrder::Chunk chunk);
+  // Tells the master if the chunk's records have expired at a time that it has not reached.
+  Task<> report_future_records(ChunkHandle handle);
   static Result<std::uint64_t> size_of(const bus::AppendChunk& ask);
   Task<Batch> gather(bus::AppendChunk ask, RequestId id, std::uint64_t size, Instant until);
   // Waits until another batch has been ordered, at most until `until`.

@@ -30,6 +30,39 @@ bool same(const std::map<std::uint32_t, BlockAtHand>& blocks, std::uint32_t bloc
   return found != blocks.end() && found->second == wanted;
 }
 
+Result<> check_install(const Chunk& chunk, Version promised, const CopyTarget& target) {
+  const bus::ReplicaState& state = target.state;
+  if (promised != chunk.fence || promised != chunk.promised || state.version > promised) {
+    return fail(Code::stale_version, "chunk {}: a copy of version {} for {}, version {} is promised here", chunk.handle,
+                state.version, promised, chunk.fence);
+  }
+  // A late order: the version may be active already. Installing the copy could undo mutations that this replica has
+  // confirmed, or take it back to a version before the one it has adopted.
+  const bool adopted = chunk.version == promised;
+  const bool backwards = adopted && (chunk.serial.value > 0 || state.version < promised);
+  if (backwards || (state.version == promised && state.serial.value > 0)) {
+    return fail(Code::stale_version, "chunk {}: a late copy for version {}, which is held already", chunk.handle,
+                promised);
+  }
+  const std::uint32_t digest = state_digest(state.length, state.sealed, target.checksums, target.records.digest());
+  if (digest == state.digest) return {};
+  return fail(Code::conflict, "chunk {}: the copy's digest is {:08x}, its source's {:08x}", chunk.handle, digest,
+              state.digest);
+}
+
+// Returns for each block of the target whether it comes from the copy's file.
+Result<std::vector<bool>> blocks_to_install(ChunkHandle handle, const Copy& copy, const CopyTarget& target) {
+  std::vector<bool> copied(target.checksums.size());
+  for (std::uint32_t block = 0; block < copied.size(); ++block) {
+    const BlockAtHand wanted{target.checksums[block], bytes_in_block(target.state.length, block), target.hashes[block]};
+    if (same(copy.own, block, wanted)) continue;
+    copied[block] = same(copy.gathered, block, wanted);
+    if (!copied[block] && !std::ranges::binary_search(target.lost, block))
+      return fail(Code::conflict, "chunk {}: block {} of the copy is missing", handle, block);
+  }
+  return copied;
+}
+
 // Leaves out the blocks of zeros at both ends, so that a sparse chunk stays sparse. Returns the bytes that it has written.
 Task<std::uint64_t> write_sparsely(std::shared_ptr<Copy> copy, std::uint32_t first, Bytes bytes) {
   const auto is_hole = [&](std::size_t block) {
@@ -220,57 +253,59 @@ Task<> ChunkCopies::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Byt
 Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyTarget target) {
   Chunk* chunk = co_await chunks_.held(handle);
   ChunkUse use(chunk);
-  Activity& activity = *chunk->activity;
   const std::uint64_t length = target.state.length;
   if (length > kChunkSize || target.checksums.size() != blocks_of(length) ||
       target.hashes.size() != blocks_of(length)) {
     co_await fail(Code::invalid_argument, "chunk {}: a copy of {} bytes with {} checksums and {} hashes", handle,
                   length, target.checksums.size(), target.hashes.size());
   }
-  Semaphore::Held turn = co_await activity.gate.take(1);
+  Semaphore::Held turn = co_await chunk->activity->gate.take(1);
   co_await core_.usable();
   co_await drained(chunk);
   std::shared_ptr<Copy> copy = chunk->copy;
   if (!copy || copy->dropped) co_await fail(Code::conflict, "chunk {}: no copy is in progress", handle);
-  if (promised != chunk->fence || promised != chunk->promised || target.state.version > promised) {
-    co_await fail(Code::stale_version, "chunk {}: a copy of version {} for {}, version {} is promised here", handle,
-                  target.state.version, promised, chunk->fence);
-  }
-  // A late order: the version may be active already. Installing the copy could undo mutations that this replica has
-  // confirmed, or take it back to a version before the one it has adopted.
-  const bool adopted = chunk->version == promised;
-  const bool backwards = adopted && (chunk->serial.value > 0 || target.state.version < promised);
-  if (backwards || (target.state.version == promised && target.state.serial.value > 0)) {
-    co_await fail(Code::stale_version, "chunk {}: a late copy for version {}, which is held already", handle, promised);
-  }
-  const std::uint32_t digest = state_digest(length, target.state.sealed, target.checksums, target.records.digest());
-  if (digest != target.state.digest) {
-    co_await fail(Code::conflict, "chunk {}: the copy's digest is {:08x}, its source's {:08x}", handle, digest,
-                  target.state.digest);
-  }
+  co_await check_install(*chunk, promised, target);
   Installing installing(copy);
   co_await quiet(copy);  // running writes must not change a block after it is checked below
   if (target.state.suspect && chunk->suspect) co_await check_no_unknown_bytes(chunk, length);
+
   InstallRecord install;
-  install.copied.resize(target.checksums.size());
-  std::uint64_t moved = 0, copied_end = 0;
-  for (std::uint32_t block = 0; block < target.checksums.size(); ++block) {
-    const BlockAtHand wanted{target.checksums[block], bytes_in_block(length, block), target.hashes[block]};
-    if (same(copy->own, block, wanted)) continue;
-    if (!same(copy->gathered, block, wanted)) {
-      if (std::ranges::binary_search(target.lost, block)) continue;
-      co_await fail(Code::conflict, "chunk {}: block {} of the copy is missing", handle, block);
-    }
-    install.copied[block] = true;
-    copied_end = std::uint64_t{block} * kBlockSize + wanted.size;
-    moved += wanted.size;
+  install.handle = handle;
+  install.length = length;
+  install.copied = co_await blocks_to_install(handle, *copy, target);
+  const std::uint64_t moved = co_await prepare_install(chunk, &install);
+  install.version = target.state.version;
+  install.serial = target.state.serial;
+  if (target.state.version == promised) install.primary = chunk->promised_to;
+  install.sealed = target.state.sealed;
+  install.checksums = std::move(target.checksums);
+  const Lsn lsn = co_await replace_replica(chunk, &install, std::move(target.records), std::move(target.lost));
+  checkpoints_.note_written(moved);
+  // The copy's file is needed until the record that the data file has its blocks is on the disk.
+  co_await syncs_.sync_journal(chunk, lsn);
+  if (is_whole(install)) {
+    chunk->copy.reset();
+  } else {
+    chunk->copy->dropped = true;
+    turn.release();
+    (void)co_await remove_copy(handle).outcome();  // a file that stays is removed at the next start
   }
-  const bool whole = is_whole(install);
+  checkpoints_.checkpoint_if_due();
+}
+
+Task<std::uint64_t> ChunkCopies::prepare_install(Chunk* chunk, const InstallRecord* install) {
+  const std::shared_ptr<Copy> copy = chunk->copy;
+  const bool whole = is_whole(*install);
+  std::uint64_t moved = 0, copied_end = 0;
+  for (std::uint32_t block = 0; !whole && block < install->copied.size(); ++block) {
+    if (!install->copied[block]) continue;
+    moved += bytes_in_block(install->length, block);
+    copied_end = std::uint64_t{block} * kBlockSize + bytes_in_block(install->length, block);
+  }
   if (whole) {
     // Blocks gathered from a longer state are useless.
-    copy->gathered.erase(copy->gathered.lower_bound(blocks_of(length)), copy->gathered.end());
-    co_await copy->file->truncate(length);
-    moved = 0;
+    copy->gathered.erase(copy->gathered.lower_bound(blocks_of(install->length)), copy->gathered.end());
+    co_await copy->file->truncate(install->length);
   } else if (moved > 0 && co_await copy->file->size() < copied_end) {
     co_await copy->file->truncate(copied_end);  // it ends in a hole
   }
@@ -278,22 +313,25 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   // The blocks that stay must not depend on earlier records, which this one makes void.
   if (chunk->committed_lsn > chunk->data_synced_lsn && chunk->length > 0) co_await syncs_.sync_data(chunk);
   if (whole || moved > 0) co_await sync_copy(chunk);
-  Bytes records = Bytes::of(target.records.encode());
-  install.handle = handle;
-  install.version = target.state.version;
-  install.serial = target.state.serial;
-  if (target.state.version == promised) install.primary = chunk->promised_to;
-  install.previous = chunk->committed_lsn;
-  install.length = length;
-  install.sealed = target.state.sealed;
-  install.checksums = std::move(target.checksums);
-  install.records_size = static_cast<std::uint32_t>(records.size());
+  co_return moved;
+}
+
+Task<Lsn> ChunkCopies::replace_replica(Chunk* chunk, InstallRecord* install, AppendRecords records,
+                                       std::vector<std::uint32_t> lost) {
+  Activity& activity = *chunk->activity;
+  const ChunkHandle handle = chunk->handle;
+  const std::shared_ptr<Copy> copy = chunk->copy;
+  const Bytes encoded = Bytes::of(records.encode());
+  install->previous = chunk->committed_lsn;
+  install->records_size = static_cast<std::uint32_t>(encoded.size());
   syncs_.repeat_failed_durable_record(chunk);
   CHECK(activity.in_flight.empty() && copy->writing == 0, "nothing else writes to a replica while it is replaced");
-  MutationJournal::Appended appended = core_.journal.append(install, records);
+  CHECK(install->copied.size() == blocks_of(install->length) && install->checksums.size() == install->copied.size(),
+        "a copy accounts for each of its blocks");
+  MutationJournal::Appended appended = core_.journal.append(*install, encoded);
   chunk->lsn = appended.lsn;
   // In the same batch: otherwise a crash could leave a damaged replica that counts as sound.
-  if (!target.lost.empty()) chunk->lsn = core_.journal.append(DamageRecord{handle}).lsn;
+  if (!lost.empty()) chunk->lsn = core_.journal.append(DamageRecord{handle}).lsn;
   chunks_.dirty().insert(handle);  // the next checkpoint waits until the copy has taken effect
   co_await std::move(appended.written);
   activity.overwriting = true;
@@ -303,13 +341,14 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
     activity.overwriting = false;
     co_await std::move(done);
   }
+  const bool whole = is_whole(*install);
   done =
-      whole ? co_await put_copy_in_place(chunk).outcome() : co_await bring_over(chunk, copy->file, install).outcome();
+      whole ? co_await put_copy_in_place(chunk).outcome() : co_await bring_over(chunk, copy->file, *install).outcome();
   if (!done && !whole && done.error().code == Code::io_error && co_await renew_data_file(&core_, handle).outcome())
-    done = co_await bring_over(chunk, copy->file, install).outcome();
+    done = co_await bring_over(chunk, copy->file, *install).outcome();
   if (done) done = co_await syncs_.sync_data_file(chunk, appended.lsn).outcome();
-  chunks_.commit_install(chunk, install, std::move(target.records), appended.lsn);
-  if (!target.lost.empty()) chunks_.damage(chunk, target.lost.front(), "no replica had an intact copy of it");
+  chunks_.commit_install(chunk, *install, std::move(records), appended.lsn);
+  if (!lost.empty()) chunks_.damage(chunk, lost.front(), "no replica had an intact copy of it");
   activity.tail_garbage = !done;
   activity.plan_serial = chunk->serial;
   activity.plan_lsn = appended.lsn;
@@ -318,18 +357,8 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   if (!done) {
     co_await fail(Code::io_error, "chunk {}: its copied blocks could not be written: {}", handle, done.error().message);
   }
-  chunk->durable_length = length;
-  checkpoints_.note_written(moved);
-  // The copy's file is needed until the record that the data file has its blocks is on the disk.
-  co_await syncs_.sync_journal(chunk, appended.lsn);
-  if (whole) {
-    chunk->copy.reset();
-  } else {
-    chunk->copy->dropped = true;
-    turn.release();
-    (void)co_await remove_copy(handle).outcome();  // a file that stays is removed at the next start
-  }
-  checkpoints_.checkpoint_if_due();
+  chunk->durable_length = install->length;
+  co_return appended.lsn;
 }
 
 Task<std::uint64_t> ChunkCopies::unverified_length(ChunkHandle handle) {

@@ -67,6 +67,11 @@ class ChunkCopies {
   Task<> open_copy(Chunk* chunk);
   Task<> copy_blocks_now(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums);
   Task<> install_copy_now(ChunkHandle handle, Version promised, CopyTarget target);
+  // Syncs all blocks that the record will rely on. Returns the bytes that are to be written to the data file.
+  Task<std::uint64_t> prepare_install(Chunk* chunk, const InstallRecord* install);
+  // Appends the record, and brings the blocks over. Returns the record's number.
+  Task<Lsn> replace_replica(Chunk* chunk, InstallRecord* install, AppendRecords records,
+                            std::vector<std::uint32_t> lost);
   Task<> sync_copy(Chunk* chunk);
   Task<> remove_copy(ChunkHandle handle);
   Task<> quiet(std::shared_ptr<Copy> copy);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "chunkserver/store/damaged_files.h"
 
 namespace gfs::chunkserver {
@@ -128,6 +129,7 @@ Task<> ChunkDepartures::clean_up(std::shared_ptr<Departure> departure, Quarantin
     co_await core_.executor.sleep(5ms);
     co_await core_.usable();
   } while (departure->chunk->activity->users > 1 || departure.use_count() > 1);
+  CHECK(departure->chunk->superseded, "a replica's data file is removed only after another disk has taken it over");
   const std::string data = data_path(handle);
   core_.files.replaced(handle);
   Result<> removed = co_await remove_if_there(core_.disk, data).outcome();

@@ -68,7 +68,82 @@ Result<> check_form(const Mutation& mutation) {
               static_cast<int>(mutation.what), size, mutation.offset);
 }
 
+// How a mutation changes the data file.
+enum class Effect : std::uint8_t {
+  none,       // a seal or an import
+  cut,        // a truncation
+  extend,     // new bytes at or beyond the end
+  fill,       // new bytes in a hole, which the journal need not carry
+  overlay,    // replaces bytes within the chunk, and further overwrites may be planned on top of it
+  overwrite,  // replaces bytes, and extends the chunk
+};
+
+// Does not tell fills and overlays from other overwrites yet.
+Effect effect_of(const Mutation& mutation, std::uint64_t length) {
+  if (mutation.what == MutationKind::truncate) return Effect::cut;
+  if (mutation.what == MutationKind::append) return Effect::extend;
+  if (mutation.what != MutationKind::write) return Effect::none;
+  return mutation.offset < length ? Effect::overwrite : Effect::extend;
+}
+
+void plan_from_committed(const Chunk& chunk) {
+  chunk.activity->plan_length = chunk.length;
+  chunk.activity->plan_tail = chunk.tail();
+}
+
+IntentRecord intent_of(const Mutation& mutation, const BlockChange& change, Lsn previous) {
+  IntentRecord intent;
+  intent.handle = mutation.handle;
+  intent.version = mutation.version;
+  intent.serial = mutation.serial;
+  intent.id = mutation.id;
+  intent.previous = previous;
+  intent.what = mutation.what;
+  intent.offset = mutation.offset;
+  intent.size = mutation.bytes.size();
+  intent.digest = mutation.digest;
+  intent.count = mutation.count;
+  intent.index = mutation.index;
+  intent.time_ms = mutation.time_ms;
+  intent.length = change.length;
+  intent.first_block = change.first;
+  intent.checksums = change.checksums;
+  return intent;
+}
+
+// The next mutation is planned on top of this one.
+void put_in_flight(Activity& activity, const std::shared_ptr<InFlight>& entry) {
+  const BlockChange& change = entry->change;
+  activity.in_flight.push_back(entry);
+  activity.plan_serial = entry->serial;
+  activity.plan_lsn = entry->lsn;
+  activity.plan_length = change.length;
+  if (change.length % kBlockSize == 0) {
+    activity.plan_tail = 0;
+  } else if (change.first + change.checksums.size() == blocks_of(change.length)) {
+    activity.plan_tail = change.checksums.back();
+  }
+}
+
 }  // namespace
+
+struct ChunkWrites::Write {
+  Chunk* chunk;
+  const Mutation& mutation;
+  std::shared_ptr<InFlight> entry;
+  std::uint64_t failures = 0;  // of the chunk's mutations, when this one got its turn
+  Effect effect = Effect::none;
+  std::shared_ptr<MutationJournal::Sequel> sequel = nullptr;
+
+  bool overwrites() const { return effect == Effect::fill || effect == Effect::overlay || effect == Effect::overwrite; }
+  bool changes_old_bytes() const { return overwrites() || effect == Effect::cut; }
+  bool runs_alone() const { return effect == Effect::none || effect == Effect::cut || effect == Effect::overwrite; }
+  // Small appends do not, because they are written together.
+  bool puts_new_bytes() const {
+    const bool is_small_append = mutation.what == MutationKind::append && mutation.bytes.size() <= kCarriedMax;
+    return effect == Effect::fill || (effect == Effect::extend && !is_small_append);
+  }
+};
 
 Task<std::uint64_t> ChunkWrites::write(Mutation mutation) {
   return detached(core_.tasks, write_now(std::move(mutation)));
@@ -134,159 +209,170 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   Chunk* chunk = co_await chunks_.held(mutation.handle);
   ChunkUse use(chunk);
   Activity& activity = *chunk->activity;
-  const std::uint64_t size = mutation.bytes.size();
   co_await check_form(mutation);
-  std::unique_ptr<AppendRecords> imported;
-  if (mutation.what == MutationKind::import_records) {
-    imported = std::make_unique<AppendRecords>(co_await AppendRecords::decode(mutation.bytes.view()));
-  }
+  Write write{.chunk = chunk, .mutation = mutation, .entry = std::make_shared<InFlight>()};
+  if (mutation.what == MutationKind::import_records)
+    write.entry->imported = std::make_unique<AppendRecords>(co_await AppendRecords::decode(mutation.bytes.view()));
+
   Semaphore::Held turn = co_await activity.gate.take(1);
   co_await core_.usable();
   if (activity.failing) co_await drained(chunk);
-  const std::uint64_t failures = activity.failures;
+  write.failures = activity.failures;
   co_await check_order(*chunk, mutation);
-  co_await core_.room_for(size);
+  co_await core_.room_for(mutation.bytes.size());
   co_await chunks_.load(chunk);
-  if (activity.in_flight.empty()) {
-    activity.plan_length = chunk->length;
-    activity.plan_tail = chunk->tail();
-  }
+  if (activity.in_flight.empty()) plan_from_committed(*chunk);
   co_await check_place(*chunk, mutation);
-  const bool cuts = mutation.what == MutationKind::truncate;
-  const bool puts = mutation.what == MutationKind::write || mutation.what == MutationKind::append;
-  const bool overwrites = mutation.what == MutationKind::write && mutation.offset < activity.plan_length;
-  const bool may_fill = overwrites && mutation.may_fill_hole && !worth_carrying(*chunk, mutation);
-  // The holes are those of the committed state, which a mutation in flight may be about to change.
-  if (may_fill && is_changing(activity, mutation.offset, size)) co_await drained(chunk);
-  const bool fills = may_fill && chunk->holes.contain(mutation.offset, size);
-  const bool overlays = overwrites && !fills && mutation.offset + size <= activity.plan_length;
-  const bool alone = !puts || (overwrites && !fills && !overlays);
-  const bool hole_unsynced =
-      fills && chunk->holes.newest() > chunk->data_synced_lsn && !MUTANT("fill_of_unsynced_hole");
-  if (alone || hole_unsynced || overlays != has_overlay(activity) || (overlays && !overlay_has_room(activity))) {
-    co_await drained(chunk);
-    activity.plan_length = chunk->length;
-    activity.plan_tail = chunk->tail();
-    // Recovery could not verify the earlier writes once their blocks have changed. A fill changes only those of the write
-    // that left its hole.
-    if (fills ? hole_unsynced : (overwrites || cuts) && chunk->bulk_unsynced()) co_await syncs_.sync_data(chunk);
-  }
-  if (activity.tail_garbage) {
-    co_await drained(chunk);
-    std::shared_ptr<File> file = co_await core_.files.open(mutation.handle, true);
-    co_await file->truncate(chunk->length);
-    activity.tail_garbage = false;
-  }
-  BlockChange change;
-  std::map<std::uint32_t, Bytes> old;
-  if (puts) {
-    old = co_await old_blocks(chunk, mutation.offset, size);
-    if (activity.failures == failures)
-      change =
-          change_of(activity.plan_length, activity.plan_tail, mutation.offset, mutation.bytes, mutation.checksums, old);
-  } else if (cuts) {
-    change = co_await plan_cut(chunk, mutation.offset);
-  } else {
-    change.length = activity.plan_length;
-  }
+  co_await make_way(&write);
+  co_await plan_change(&write);
   // Recovery would replay this record without the one that it builds on.
   if (!activity.in_flight.empty() && core_.journal.last_failed() >= activity.in_flight.front()->lsn)
     co_await drained(chunk);
-  if (activity.failures != failures) {
+  if (activity.failures != write.failures) {
     co_await fail(Code::out_of_order, "chunk {} version {}: the mutation before serial {} failed", mutation.handle,
                   mutation.version, mutation.serial);
   }
 
-  IntentRecord intent;
-  intent.handle = mutation.handle;
-  intent.version = mutation.version;
-  intent.serial = mutation.serial;
-  intent.id = mutation.id;
-  intent.previous = activity.plan_lsn;
-  intent.what = mutation.what;
-  intent.offset = mutation.offset;
-  intent.size = size;
-  intent.digest = mutation.digest;
-  intent.count = mutation.count;
-  intent.index = mutation.index;
-  intent.time_ms = mutation.time_ms;
-  intent.length = change.length;
-  intent.first_block = change.first;
-  intent.checksums = change.checksums;
-  intent.carries_bytes = size > 0 && (alone || overlays || worth_carrying(*chunk, mutation));
-  const std::shared_ptr<MutationJournal::Sequel> sequel =
-      puts && !overwrites && intent.carries_bytes ? sequel_for(*chunk, mutation) : nullptr;
+  Future<std::uint64_t> outcome = write.entry->outcome.future();
+  Future<void> recorded = record(write);
+  const std::uint64_t length_before = chunk->length;
+  if (!write.runs_alone()) turn.release();
+  const bool has_touched_old_bytes = co_await carry_out(&write, std::move(recorded));
+  Result<std::uint64_t> length = co_await std::move(outcome).outcome();
+  if (!length && has_touched_old_bytes) {
+    // The old bytes may be torn or lost. Read them now, so that the damage is reported at once.
+    const std::uint64_t last = length_before == 0 ? 0 : length_before - 1;
+    const std::uint64_t offset = write.overwrites() ? mutation.offset : last;
+    (void)co_await reads_.read(mutation.handle, offset, write.overwrites() ? mutation.bytes.size() : 1).outcome();
+  }
+  core_.space.available -= std::min(core_.space.available, mutation.bytes.size());
+  checkpoints_.note_written(mutation.bytes.size());
+  checkpoints_.checkpoint_if_due();
+  co_return co_await std::move(length);
+}
+
+Task<> ChunkWrites::make_way(Write* write) {
+  Chunk* chunk = write->chunk;
+  Activity& activity = *chunk->activity;
+  const Mutation& mutation = write->mutation;
+  const std::uint64_t size = mutation.bytes.size();
+  write->effect = effect_of(mutation, activity.plan_length);
+  if (write->overwrites() && mutation.may_fill_hole && !worth_carrying(*chunk, mutation)) {
+    // The holes are those of the committed state, which a mutation in flight may be about to change.
+    if (is_changing(activity, mutation.offset, size)) co_await drained(chunk);
+    if (chunk->holes.contain(mutation.offset, size)) write->effect = Effect::fill;
+  }
+  if (write->effect == Effect::overwrite && mutation.offset + size <= activity.plan_length)
+    write->effect = Effect::overlay;
+
+  const bool fills = write->effect == Effect::fill, overlays = write->effect == Effect::overlay;
+  const bool hole_unsynced =
+      fills && chunk->holes.newest() > chunk->data_synced_lsn && !MUTANT("fill_of_unsynced_hole");
+  if (write->runs_alone() || hole_unsynced || overlays != has_overlay(activity) ||
+      (overlays && !overlay_has_room(activity))) {
+    co_await drained(chunk);
+    plan_from_committed(*chunk);
+    // Recovery could not verify the earlier writes once their blocks have changed. A fill changes only those of the write
+    // that left its hole.
+    if (fills ? hole_unsynced : write->changes_old_bytes() && chunk->bulk_unsynced()) co_await syncs_.sync_data(chunk);
+  }
+  if (!activity.tail_garbage) co_return;
+  co_await drained(chunk);
+  std::shared_ptr<File> file = co_await core_.files.open(mutation.handle, true);
+  CHECK(activity.in_flight.empty(), "the bytes beyond a chunk's length belong to no mutation");
+  co_await file->truncate(chunk->length);
+  activity.tail_garbage = false;
+}
+
+Task<> ChunkWrites::plan_change(Write* write) {
+  const Activity& activity = *write->chunk->activity;
+  const Mutation& mutation = write->mutation;
+  BlockChange& change = write->entry->change;
+  if (write->effect == Effect::none) {
+    change.length = activity.plan_length;
+  } else if (write->effect == Effect::cut) {
+    change = co_await plan_cut(write->chunk, mutation.offset);
+  } else {
+    const std::map<std::uint32_t, Bytes> old =
+        co_await old_blocks(write->chunk, mutation.offset, mutation.bytes.size());
+    if (activity.failures != write->failures) co_return;
+    change =
+        change_of(activity.plan_length, activity.plan_tail, mutation.offset, mutation.bytes, mutation.checksums, old);
+    if (write->effect == Effect::overlay) write->entry->blocks = blocks_after(mutation.offset, mutation.bytes, old);
+  }
+}
+
+Future<void> ChunkWrites::record(Write& write) {
+  Chunk* chunk = write.chunk;
+  const Mutation& mutation = write.mutation;
+  IntentRecord intent = intent_of(mutation, write.entry->change, chunk->activity->plan_lsn);
+  intent.carries_bytes =
+      intent.size > 0 && (write.runs_alone() || write.effect == Effect::overlay || worth_carrying(*chunk, mutation));
+  if (write.effect == Effect::extend && intent.carries_bytes) write.sequel = sequel_for(*chunk, mutation);
   const bool is_marked = chunk->marked();
   // Only the last of several overwrites asks for the sync, so that they share it.
-  const bool needs_sync =
-      overwrites ? mutation.sync_follows && (!is_marked || mutation.offset < chunk->durable_length) : !is_marked;
+  const bool needs_sync = write.overwrites()
+                              ? mutation.sync_follows && (!is_marked || mutation.offset < chunk->durable_length)
+                              : !is_marked;
   using Need = MutationJournal::Need;
-  if (overwrites || cuts) syncs_.repeat_failed_durable_record(chunk);
+  if (write.changes_old_bytes()) syncs_.repeat_failed_durable_record(chunk);
   MutationJournal::Appended appended = core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{},
-                                                            needs_sync ? Need::synced : Need::written, sequel);
-
-  auto entry = std::make_shared<InFlight>();
-  fill(*entry, intent, appended.lsn);
-  entry->change = std::move(change);
-  entry->imported = std::move(imported);
-  if (overlays) entry->blocks = blocks_after(mutation.offset, mutation.bytes, std::exchange(old, {}));
-  Future<std::uint64_t> outcome = entry->outcome.future();
-  activity.in_flight.push_back(entry);
-  activity.plan_serial = mutation.serial;
-  activity.plan_length = entry->change.length;
-  activity.plan_tail = entry->change.length % kBlockSize == 0 ? 0 : activity.plan_tail;
-  if (entry->change.first + entry->change.checksums.size() == blocks_of(entry->change.length) &&
-      entry->change.length % kBlockSize != 0) {
-    activity.plan_tail = entry->change.checksums.back();
-  }
-  activity.plan_lsn = appended.lsn;
+                                                            needs_sync ? Need::synced : Need::written, write.sequel);
+  fill(*write.entry, intent, appended.lsn);
+  put_in_flight(*chunk->activity, write.entry);
   chunk->lsn = appended.lsn;
   chunks_.dirty().insert(chunk->handle);
-  const std::uint64_t length_before = chunk->length;
-  if (!alone) turn.release();
+  return std::move(appended.written);
+}
 
-  Result<> done = co_await std::move(appended.written).outcome();
-  if (done && overwrites) {
+Task<bool> ChunkWrites::carry_out(Write* write, Future<void> recorded) {
+  Chunk* chunk = write->chunk;
+  Activity& activity = *chunk->activity;
+  InFlight& entry = *write->entry;
+  Result<> done = co_await std::move(recorded).outcome();
+  if (done && write->overwrites()) {
+    const bool fills = write->effect == Effect::fill;
     if (fills) PROBE("a write filled a hole");
     if (!fills || !MUTANT("fill_before_its_record"))
-      done = co_await wait_to_overwrite(chunk, appended.lsn, mutation.offset).outcome();
-  } else if (done && (cuts || !chunk->marked())) {
-    done = co_await syncs_.sync_record(chunk, appended.lsn).outcome();
+      done = co_await wait_to_overwrite(chunk, entry.lsn, write->mutation.offset).outcome();
+  } else if (done && (write->effect == Effect::cut || !chunk->marked())) {
+    done = co_await syncs_.sync_record(chunk, entry.lsn).outcome();
   }
-  bool touched = false;
-  if (done && sequel && sequel->result) {
-    done = std::move(*sequel->result);
-  } else if (done && !activity.failing) {
-    touched = true;
-    if (overwrites || cuts) {
+  bool touches_old_bytes = false;
+  if (done && write->sequel && write->sequel->result) {
+    done = std::move(*write->sequel->result);
+  } else if (done && !activity.failing && write->effect != Effect::none) {
+    touches_old_bytes = write->changes_old_bytes();
+    if (touches_old_bytes) {
       activity.overwriting = true;
       ++activity.overwrites;
     }
-    const bool small = mutation.what == MutationKind::append && size <= kCarriedMax;
-    if (puts && small) done = co_await put_appended(chunk, mutation.offset, mutation.bytes).outcome();
-    if (overwrites && !fills) done = co_await core_.put_bytes(chunk, mutation.offset, mutation.bytes).outcome();
-    if (fills || (puts && !small && !overwrites)) {
-      done = co_await core_.put_new_bytes(chunk, mutation.offset, mutation.bytes).outcome();
-      if (MUTANT("direct_counts_as_synced")) entry->bulk = false;
+    done = co_await change_file(*write).outcome();
+    if (!done && write->overwrites()) {
+      const Mutation& mutation = write->mutation;
+      (void)co_await clear_blocks(chunk, chunk->holes.blocks_in(mutation.offset, mutation.bytes.size())).outcome();
     }
-    if (overwrites && !done)
-      (void)co_await clear_blocks(chunk, chunk->holes.blocks_in(mutation.offset, size)).outcome();
-    if (cuts) done = co_await cut_file(chunk, entry->change.length, appended.lsn).outcome();
+    if (MUTANT("direct_counts_as_synced") && write->puts_new_bytes()) entry.bulk = false;
   }
-  if (!done) entry->failed = done.error();
-  entry->finished = true;
-  if (touched && (overwrites || cuts)) activity.overwriting = false;
+  if (!done) entry.failed = done.error();
+  entry.finished = true;
+  if (touches_old_bytes) activity.overwriting = false;
   settle(chunk);
-  Result<std::uint64_t> length = co_await std::move(outcome).outcome();
-  if (!length && (overwrites || cuts) && touched) {
-    // The old bytes may be torn or lost. Read them now, so that the damage is reported at once.
-    const std::uint64_t last = length_before == 0 ? 0 : length_before - 1;
-    (void)co_await reads_.read(mutation.handle, overwrites ? mutation.offset : last, overwrites ? size : 1).outcome();
-  }
-  core_.space.available -= std::min(core_.space.available, size);
-  checkpoints_.note_written(size);
-  checkpoints_.checkpoint_if_due();
-  co_return co_await std::move(length);
+  co_return touches_old_bytes;
+}
+
+Task<> ChunkWrites::change_file(const Write& write) {
+  Chunk* chunk = write.chunk;
+  const Mutation& mutation = write.mutation;
+  const auto& in_flight = chunk->activity->in_flight;
+  CHECK(write.effect != Effect::extend || mutation.offset >= chunk->length, "new bytes follow the committed ones");
+  if (write.puts_new_bytes()) return core_.put_new_bytes(chunk, mutation.offset, mutation.bytes);
+  if (write.effect == Effect::extend) return put_appended(chunk, mutation.offset, mutation.bytes);
+  CHECK(in_flight.front() == write.entry, "old bytes change only after all earlier mutations are committed");
+  CHECK(!write.runs_alone() || in_flight.size() == 1, "no mutation is planned on top of one that runs alone");
+  if (write.overwrites()) return core_.put_bytes(chunk, mutation.offset, mutation.bytes);
+  CHECK(write.entry->change.length <= chunk->length, "a truncation never extends a chunk");
+  return cut_file(chunk, write.entry->change.length, write.entry->lsn);
 }
 
 // Only where nothing must be decided between the record and the bytes: no earlier mutation can still fail.
@@ -448,8 +534,7 @@ void ChunkWrites::roll_back(Chunk* chunk, const Error& cause) {
   activity.tail_garbage = true;
   activity.plan_serial = chunk->serial;
   activity.plan_lsn = chunk->committed_lsn;
-  activity.plan_length = chunk->length;
-  activity.plan_tail = chunk->tail();
+  plan_from_committed(*chunk);
   if (chunk->copy) chunk->copy->own.clear();
   log::warn("mutation_failed",
             {{"chunk", chunk->handle}, {"serial", failed.front()->serial}, {"reason", cause.text()}});

@@ -61,7 +61,18 @@ class ChunkWrites {
   Task<> clear_blocks(Chunk* chunk, std::vector<std::uint32_t> blocks);
 
  private:
+  struct Write;  // a mutation on its way through the steps of write_now()
+
   Task<std::uint64_t> write_now(Mutation mutation);
+  // Decides how the mutation changes the data file, and waits for the mutations and syncs that must precede it.
+  Task<> make_way(Write* write);
+  // Computes the new length and checksums, unless an earlier mutation has failed meanwhile.
+  Task<> plan_change(Write* write);
+  // Appends the journal record, and puts the mutation in flight. The future completes when the record is written.
+  Future<void> record(Write& write);
+  // Changes the data file when that is safe, and settles the mutation. Returns whether it has touched old bytes.
+  Task<bool> carry_out(Write* write, Future<void> recorded);
+  Task<> change_file(const Write& write);
   // For a small append: its bytes, to be written in one step with its record. Null: they cannot.
   std::shared_ptr<MutationJournal::Sequel> sequel_for(const Chunk& chunk, const Mutation& mutation);
   Result<> check_order(const Chunk& chunk, const Mutation& mutation) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -66,6 +67,7 @@ Task<> QuarantineMoves::quarantine_now(ChunkHandle handle, Version version, Vers
     changed = loaded || loaded.error().code == Code::overloaded;
   }
   if (changed || chunk->activity->users > 1) co_await fail(Code::conflict, "chunk {}: it is in use", handle);
+  CHECK(chunk->activity->in_flight.empty() && !chunk->copy, "nothing writes to a replica that goes into quarantine");
   Leaving leaving(chunk);
   core_.files.close(handle);
   const Quarantined entry{.handle = handle,
