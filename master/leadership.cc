@@ -243,10 +243,12 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
   admin_.watch_directories(replica.faults);
   admin_.show_group(*replica.group);
   admin_.watch_memory(memory_);
+  layout_.reconfigurer.on_joined = [this](ServerId server, ChunkHandle handle) {
+    collector_.tally().note_joined(server, handle);
+  };
   balance_.on_moved([this](const BalancePlanner::Move& move) {
     const std::optional<Chunk> chunk = state_.chunks().find(move.handle);
     if (!chunk) return;
-    collector_.tally().note_moved_to(move.to, move.handle);
     collector_.tally().note_moved_away(move.from, move.handle, known_length(state_, servers_, move.handle, *chunk));
   });
   trash_.give_way([this](std::uint64_t expected) { return admin_.space(expected); }, memory_);

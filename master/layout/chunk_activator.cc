@@ -20,7 +20,7 @@ constexpr Duration kRenewalsKept = 60s;
 
 }  // namespace
 
-Task<> ChunkActivator::activate(ChunkHandle handle, Version failed) { return join_attempt(handle, failed, false); }
+Task<> ChunkActivator::activate(ChunkHandle handle, Version failed) { return join_attempt(handle, {.failed = failed}); }
 
 Task<> ChunkActivator::settle(ChunkHandle handle) {
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
@@ -28,7 +28,7 @@ Task<> ChunkActivator::settle(ChunkHandle handle) {
   auto found = inactive_.find(handle);
   const bool renew = found != inactive_.end() && found->second.version == chunk->configuration.version &&
                      now() - found->second.since >= suspect_after_;
-  co_await join_attempt(handle, {}, renew);
+  co_await join_attempt(handle, {.renew = renew, .background = true});
 }
 
 SessionId ChunkActivator::session_of(ServerId server) const {
@@ -64,8 +64,9 @@ Task<> ChunkActivator::add_member(ChunkHandle handle, ServerId learner) {
   if (!chunk || chunk->configuration.unwritten || chunk->configuration.has(learner)) co_return;
   Situation larger = health_.situation(handle, *chunk);
   larger.new_member = learner;
+  larger.reserved = reserved_(handle, *chunk);
   (void)co_await reconfigurer_.change(handle, *chunk, std::move(larger));
-  co_await activate(handle);
+  co_await join_attempt(handle, {.background = true});
 }
 
 Task<> ChunkActivator::drop_impaired(ChunkHandle handle) {
@@ -128,14 +129,13 @@ Task<> ChunkActivator::make_ready(ChunkHandle handle, Version failed, bool froze
   co_await fail(Code::unavailable, "chunk {}: its configuration keeps changing", handle);
 }
 
-Task<> ChunkActivator::join_attempt(ChunkHandle handle, Version failed, bool renew) {
-  Task<> landing = attempts_.join(handle, attempt(handle, failed, renew)).landing;
+Task<> ChunkActivator::join_attempt(ChunkHandle handle, Purpose purpose) {
+  Task<> landing = attempts_.join(handle, attempt(handle, purpose)).landing;
   co_await std::move(landing);
 }
 
-Task<> ChunkActivator::attempt(ChunkHandle handle, Version failed, bool renew) {
-  bool renewed = false;
-  if (keeps_failing(handle, failed)) renew = true;
+Task<> ChunkActivator::attempt(ChunkHandle handle, Purpose purpose) {
+  bool renewed = false, renew = keeps_failing(handle, purpose.failed) || purpose.renew;
   const Instant begun = now();
   for (int round = 0, orders = 0; round < kRoundsMax; ++round) {
     std::optional<Chunk> found = state_.chunks().find(handle);
@@ -157,6 +157,7 @@ Task<> ChunkActivator::attempt(ChunkHandle handle, Version failed, bool renew) {
     const Inode* inode = state_.names().inode(chunk.inode);
     if (inode != nullptr && inode->ack != chunk.configuration.ack) situation.renew = true;
     if (active_.has_lagging_member(handle, chunk.configuration.version)) situation.renew = true;
+    if (purpose.background) situation.reserved = reserved_(handle, chunk);
     const bool changed = co_await reconfigurer_.change(handle, chunk, std::move(situation));
     if (changed) continue;
     if (++orders > kOrdersAlwaysTried && now() - begun > kFurtherOrdersWithin) break;

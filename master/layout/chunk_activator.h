@@ -48,10 +48,11 @@ class ChunkActivator {
 
   // Makes the chunk's configuration active, or another one if need be. `failed`: a client could not use this version.
   Task<> activate(ChunkHandle handle, Version failed = {});
-  // The same for repair: a version that cannot be made active for some time gives way to the next one.
+  // The same for repair: a version that cannot be made active for some time gives way to the next one, and no server
+  // joins that needs its space for writers.
   Task<> settle(ChunkHandle handle);
   // Activates the next version, unless an attempt for this chunk is already running.
-  Task<> renew(ChunkHandle handle) { return join_attempt(handle, {}, true); }
+  Task<> renew(ChunkHandle handle) { return join_attempt(handle, {.renew = true}); }
   // For ChunkCreator: activates the first version of a chunk that is not logged yet, and returns the sessions in which
   // its members have adopted it. After the commit, conclude_unlogged() records that, or releases a refused chunk.
   using Sessions = std::map<ServerId, SessionId>;
@@ -59,6 +60,9 @@ class ChunkActivator {
   Task<> conclude_unlogged(ChunkHandle handle, Chunk chunk, Sessions sessions);
   // Adds a member, which joins, and makes that configuration active.
   Task<> add_member(ChunkHandle handle, ServerId learner);
+  // `reserved` returns the servers that have no room for a background copy of the chunk at this moment.
+  using Reserved = std::function<std::vector<ServerId>(ChunkHandle, const Chunk&)>;
+  void spare_reserves(Reserved reserved) { reserved_ = std::move(reserved); }
 
   // For a chunk that has writers: logs a configuration without its impaired members, if it can spare them.
   Task<> drop_impaired(ChunkHandle handle);
@@ -111,12 +115,17 @@ class ChunkActivator {
     Instant next{};  // not before
     Duration pause{};
   };
+  struct Purpose {
+    Version failed = {};  // a client could not use it
+    bool renew = false;
+    bool background = false;  // no client waits for the chunk
+  };
 
   Instant now() const { return executor_.now(); }
   SessionId session_of(ServerId server) const;
   Task<> make_ready(ChunkHandle handle, Version failed, bool frozen);
-  Task<> join_attempt(ChunkHandle handle, Version failed, bool renew);
-  Task<> attempt(ChunkHandle handle, Version failed, bool renew);
+  Task<> join_attempt(ChunkHandle handle, Purpose purpose);
+  Task<> attempt(ChunkHandle handle, Purpose purpose);
   // True: the version is active. False: the master learned or changed something, and looks again. conflict: the primary
   // cannot resume the version.
   Task<bool> order(ChunkHandle handle, Chunk chunk);
@@ -142,6 +151,7 @@ class ChunkActivator {
   Executor& executor_;
   const Duration suspect_after_;
   std::function<void(InodeId)> opened_ = [](InodeId) {};
+  Reserved reserved_ = [](ChunkHandle, const Chunk&) { return std::vector<ServerId>(); };
 
   // State.
   std::multiset<ChunkHandle> frozen_;          // for snapshots that are being made

@@ -9,6 +9,16 @@
 
 namespace gfs::master {
 
+namespace {
+
+// A chunk lies on one disk, so the remains of several disks do not add up.
+bool fits_on_a_disk(const Server& server, std::uint64_t bytes) {
+  const auto fits = [bytes](const bus::DiskInfo& disk) { return disk.free >= bytes; };
+  return server.account().now.free >= bytes && (server.disks.size() < 2 || std::ranges::any_of(server.disks, fits));
+}
+
+}  // namespace
+
 Result<AllocateChunkOp> ChunkPlacer::plan(InodeId file, std::uint32_t index) {
   Result<const Inode*> inode = state_.names().file(file);
   if (!inode) return fail(std::move(inode));
@@ -37,7 +47,7 @@ Error ChunkPlacer::no_place(std::size_t needed, std::size_t found) const {
   Error error{Code::not_enough_servers, {}, {}};
   for (const auto& [id, known] : state_.servers()) {
     const Server* server = servers_.find(id);
-    if (server == nullptr || !servers_.up(id, now()) || server->account().now.free >= settings_.room) continue;
+    if (server == nullptr || !servers_.up(id, now()) || fits_on_a_disk(*server, settings_.room)) continue;
     error.why.push_back({fmt::format("server {} at {}", id, known.control), "no_space: its disks are full"});
   }
   error.message = fmt::format(
@@ -82,11 +92,13 @@ std::vector<ServerId> ChunkPlacer::learners(const Situation& situation) {
         kept.push_back(member.server);
     }
   }
+  if (!situation.new_member.nil()) kept.push_back(situation.new_member);
   const std::size_t wanted = situation.unwritten ? situation.goal : situation.minimum;
   // After a restore, the only holder of the newest version may be in doubt.
   const bool resyncs = std::ranges::count(situation.members, Standing::in_doubt, &MemberStatus::standing) > 0;
   if ((avoid.empty() && !resyncs) || kept.size() >= wanted) return {};
   if (situation.unwritten) chosen.clear();
+  avoid.insert(avoid.end(), situation.reserved.begin(), situation.reserved.end());
   std::vector<ServerId> others = choose(kept, wanted - kept.size(), avoid, situation.minimum);
   for (ServerId server : others) {
     servers_.placed(server);
@@ -143,7 +155,7 @@ bool ChunkPlacer::can_rejoin(ServerId id, ChunkHandle handle, const Chunk& chunk
 bool ChunkPlacer::can_join(ServerId id, const Chunk& chunk, const std::vector<ServerId>& avoid) const {
   const Server* server = servers_.find(id);
   return server != nullptr && servers_.up(id, now()) && !chunk.configuration.has(id) &&
-         std::find(avoid.begin(), avoid.end(), id) == avoid.end() && server->account().now.free >= settings_.room &&
+         std::find(avoid.begin(), avoid.end(), id) == avoid.end() && fits_on_a_disk(*server, settings_.room) &&
          server->space.takes_replicas(now()) && !state_.directives().spared(id, state_.time_at(now()));
 }
 
@@ -164,11 +176,11 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
     if (std::find(present.begin(), present.end(), id) != present.end()) {
       if (!state_.directives().drains(id)) wish.present.push_back(candidate);  // its rack will be free
     } else if (servers_.up(id, now()) && std::find(avoid.begin(), avoid.end(), id) == avoid.end() &&
-               !state_.directives().spared(id, time)) {
+               !state_.directives().spared(id, time) && fits_on_a_disk(server, settings_.room)) {
       const bool roomy = server.space.takes_replicas(now());
-      if (!roomy && !new_chunk) continue;
       const bool is_short = account.spare_now() < settings_.room;
-      const bool is_sparing = is_short && repair_waits_ && !MUTANT("repair_ignores_reserve");
+      const bool is_sparing =
+          (is_short && repair_waits_ && !MUTANT("repair_ignores_reserve")) || (!roomy && !new_chunk);
       const bool is_avoided = is_short || !roomy || servers_.avoided(id, now());
       std::vector<Candidate>& usual = is_sparing ? in_reserve : is_avoided ? avoided : candidates;
       (servers_.impaired().contains(id, now()) ? impaired : usual).push_back(std::move(candidate));

@@ -121,7 +121,8 @@ bool MemberFailures::can_go_on_without(ServerId full, const Chunk& chunk, std::s
   std::size_t others = 0;
   for (const auto& [id, server] : servers_.all()) {
     if (id == full || !servers_.up(id, now())) continue;
-    others += chunk.configuration.has(id) ? server.space.takes_writes() : server.space.takes_replicas(now());
+    others += chunk.configuration.has(id) ? server.space.takes_writes()
+                                          : server.space.takes_replicas(now()) || !server.space.full();
   }
   return others >= minimum;
 }

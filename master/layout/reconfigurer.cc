@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -30,6 +31,10 @@ Task<bool> Reconfigurer::change(ChunkHandle handle, Chunk chunk, Situation situa
     co_await fail(std::move(error));
   }
   if (!next->has_value()) co_return false;
+  // A learner must be tried even if it failed before it was dropped. It may have been full only for a moment.
+  for (const ServerId learner : situation.learners) {
+    if (!configuration.has(learner)) health_.forget_failures(handle, learner);
+  }
   std::vector<ServerId> over = co_await fence_lone(handle, chunk, **next);
   co_await log_next(handle, std::move(chunk), *std::move(*next), std::move(over), std::move(request));
   co_return true;
@@ -104,6 +109,9 @@ Task<bool> Reconfigurer::end_lone(ChunkHandle handle, Version version, ServerId 
 Task<> Reconfigurer::log_next(ChunkHandle handle, Chunk chunk, NextConfiguration next, std::vector<ServerId> over,
                               Request request) {
   const Version from = chunk.configuration.version;
+  CHECK(std::ranges::count(next.members, next.primary) == 1, "the primary is a member");
+  CHECK(chunk.configuration.unwritten || std::ranges::count(next.joining, next.primary) == 0,
+        "members are dropped only while one that holds the chunk stays");
   active_.forget_up_to(handle, from);
   const Inode* inode = state_.names().inode(chunk.inode);
   ReconfigureOp op{handle,
@@ -144,6 +152,7 @@ void Reconfigurer::note_decisions(ChunkHandle handle, const Configuration& befor
   }
   for (ServerId server : next.joining) {
     if (before.joins(server)) continue;
+    if (on_joined) on_joined(server, handle);
     decisions_.note(Decided::joined, handle, server, fmt::format("as a learner, in version {}", before.version.next()));
   }
 }

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -68,6 +69,9 @@ class Reconfigurer {
     return configuration.settled == configuration.version && configuration.joining.empty() &&
            !restores_.is_old(handle, chunk);
   }
+
+  // Called when the log has made a server a joining member of a chunk.
+  std::function<void(ServerId, ChunkHandle)> on_joined;
 
  private:
   Instant now() const { return executor_.now(); }

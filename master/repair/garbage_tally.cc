@@ -65,7 +65,7 @@ void GarbageTally::note_moved_away(ServerId server, ChunkHandle handle, std::uin
   publish(server);
 }
 
-void GarbageTally::note_moved_to(ServerId server, ChunkHandle handle) {
+void GarbageTally::note_joined(ServerId server, ChunkHandle handle) {
   planner_.retract(server, handle);
   publish(server);
 }

@@ -29,8 +29,8 @@ class GarbageTally {
 
   void note_dropped(const std::vector<DroppedChunk>& chunks);
   void note_moved_away(ServerId server, ChunkHandle handle, std::uint64_t length);
-  // A chunk may move back to a server that still has its stale replica.
-  void note_moved_to(ServerId server, ChunkHandle handle);
+  // A server that becomes a member again may still have its stale replica.
+  void note_joined(ServerId server, ChunkHandle handle);
   void note_heartbeat(const bus::Heartbeat& beat);
   // The planner has seen a page of the server's replicas, and no order to that server is running.
   void note_listed(ServerId server);

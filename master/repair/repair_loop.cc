@@ -46,6 +46,8 @@ RepairLoop::RepairLoop(MasterState& state, ServerTable& servers, Layout& layout,
   planner_.on_deferred([this](ChunkHandle handle, const RepairClock::Wait& wait) {
     decisions_.note(Decided::deferred, handle, {}, wait.why);
   });
+  layout.activator.spare_reserves(
+      [this](ChunkHandle handle, const Chunk& chunk) { return planner_.targets(handle, chunk, now()).without_room; });
 }
 
 Task<> RepairLoop::run() {
@@ -87,21 +89,19 @@ void RepairLoop::repaired(ChunkHandle handle, Result<> result) {
 
 Task<> RepairLoop::repair(RepairPlanner::Order order) {
   if (order.action == RepairPlanner::Action::settle) {
-    if (lacks_room_to_settle(order.handle))
+    Result<> settled = co_await layout_.activator.settle(order.handle).outcome();
+    if (!settled && settled.error().code == Code::not_enough_servers && lacks_room(order.handle))
       co_await fail(postpone(order.handle, std::string(RepairPlanner::kLacksRoom)));
-    co_await layout_.activator.settle(order.handle);
+    co_await std::move(settled);
   } else {
     co_await layout_.reconfigurer.restore(order.handle);
     co_await copy(order.handle, order.only_drains);
   }
 }
 
-bool RepairLoop::lacks_room_to_settle(ChunkHandle handle) const {
+bool RepairLoop::lacks_room(ChunkHandle handle) const {
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
   if (!chunk) return false;
-  const auto present = static_cast<std::size_t>(std::ranges::count_if(
-      chunk->configuration.members, [this](ServerId member) { return !servers_.gone(member, now()); }));
-  if (present == 0 || present >= layout_.placer.minimum(chunk->inode, chunk->goal)) return false;
   const RepairPlanner::Targets targets = planner_.targets(handle, *chunk, now());
   return targets.with_room == 0 && !targets.without_room.empty();
 }

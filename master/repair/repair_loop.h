@@ -49,8 +49,8 @@ class RepairLoop {
   Instant now() const { return endpoint_.executor().now(); }
   Task<> repair(RepairPlanner::Order order);
   void repaired(ChunkHandle handle, Result<> result);
-  // Whether a new configuration needs another member to reach the minimum for writing, and no server has room for it.
-  bool lacks_room_to_settle(ChunkHandle handle) const;
+  // Whether servers could take a copy of the chunk, but none has the room.
+  bool lacks_room(ChunkHandle handle) const;
   // Has a server copy the chunk and then join it.
   Task<> copy(ChunkHandle handle, bool can_wait);
   // Adds the impaired servers to `avoid`, unless no other server could take a copy.

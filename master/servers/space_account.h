@@ -31,7 +31,10 @@ struct SpaceAccount {
   // The space that is left for repair, drains and rebalancing.
   std::uint64_t spare_now() const { return now.less(promised + now.reserve()).free; }
   // The same for urgent copies. They leave half of the reserve, because a writer that is stopped deletes nothing more.
-  std::uint64_t spare_when_urgent() const { return now.less(promised + now.reserve() / 2).free; }
+  // On a small disk they leave up to four chunks, which a writer needs until what it has deleted is free.
+  std::uint64_t spare_when_urgent() const {
+    return now.less(promised + std::clamp(4 * now.chunk, now.reserve() / 2, now.reserve())).free;
+  }
   // The same for forecasts, in which the running copies count as still to be done.
   std::uint64_t spare_after_purging() const { return after_purging() - std::min(after_purging(), now.reserve()); }
 };

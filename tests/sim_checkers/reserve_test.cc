@@ -3,14 +3,19 @@
 #include <gmock/gmock.h>
 
 #include "client_cli/client/operations/machine_removal.h"
+#include "master/servers/space_account.h"
 #include "tests/sim/mount/scene.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
 namespace {
 
+using testing::AllOf;
 using testing::Contains;
+using testing::Each;
+using testing::Ge;
 using testing::HasSubstr;
+using testing::Lt;
 
 struct Reserve : testing::Test {
   static constexpr std::uint64_t kMiB = 1 << 20, kDisk = 40 * kMiB;
@@ -47,6 +52,27 @@ struct Reserve : testing::Test {
     world.run_for(10s);
     for (; written < clips; world.run_for(300ms)) ASSERT_TRUE(put(clip(written++), text));
     world.run_for(2s);
+  }
+  // Stores files with two replicas, and loses a machine whose replicas do not all fit on the others.
+  void leave_single_replicas(std::int64_t minimum) {
+    fill(0);
+    ASSERT_TRUE(world.run(filesystem->set_directory_policy("/", {.minimum_for_writing = minimum})));
+    const auto store_twice = [this](std::string path) -> Task<> {
+      const std::shared_ptr<client::File> file = co_await filesystem->open(path, client::Filesystem::Open::create, 2);
+      co_await file->write(0, Bytes::of(text));
+      co_await file->close();
+    };
+    for (; written < 128; world.run_for(300ms)) ASSERT_TRUE(world.run(store_twice(clip(written++))));
+    cluster->kill_chunkserver(3);
+    world.run_for(3min);
+    EXPECT_GT(status().by_sound.at(1), 0U);
+  }
+  std::vector<std::uint64_t> free_of_running_servers() {
+    std::vector<std::uint64_t> free;
+    for (const bus::ServerInfo& server : world.run(filesystem->servers()).value()) {
+      if (server.state == "up") free.push_back(server.free);
+    }
+    return free;
   }
   bus::ClusterStatus::Reply status() { return world.run(filesystem->status()).value(); }
   void expect_reserves() {
@@ -90,22 +116,52 @@ TEST_F(Reserve, RepairLeavesItToWritersAndContinuesWhenThereIsRoom) {
 }
 
 TEST_F(Reserve, SingleReplicasUseHalfOfIt) {
-  fill(0);
-  const auto store_twice = [this](std::string path) -> Task<> {
-    const std::shared_ptr<client::File> file = co_await filesystem->open(path, client::Filesystem::Open::create, 2);
-    co_await file->write(0, Bytes::of(text));
-    co_await file->close();
+  plan.chunk_size = plan.fragment = plan.window = kMiB / 8;
+  leave_single_replicas(1);
+  EXPECT_THAT(free_of_running_servers(), Each(AllOf(Ge(kMiB * 9 / 10), Lt(2 * kMiB))));
+}
+
+// Such a chunk gets its second member from its next configuration, and not from a copy in advance.
+TEST_F(Reserve, ChunksBelowTheirMinimumUseHalfOfIt) {
+  plan.chunk_size = plan.fragment = plan.window = kMiB / 4;
+  leave_single_replicas(2);
+  EXPECT_THAT(free_of_running_servers(), Each(AllOf(Ge(kMiB * 9 / 10), Lt(2 * kMiB))));
+}
+
+TEST(SpaceAccount, UrgentCopiesLeaveFourChunksOrTheWholeReserve) {
+  const auto left_on_disk_of = [](std::uint64_t chunks) {
+    const master::SpaceAccount account{.now = {.capacity = 100 * chunks, .free = 100 * chunks, .chunk = 100}};
+    return (account.now.free - account.spare_when_urgent()) / 100;
   };
-  for (; written < 135; world.run_for(300ms)) ASSERT_TRUE(world.run(store_twice(clip(written++))));
-  cluster->kill_chunkserver(3);
-  world.run_for(3min);
-  EXPECT_GT(status().by_sound.at(1), 0U);
-  const std::vector<bus::ServerInfo> servers = world.run(filesystem->servers()).value();
-  for (const bus::ServerInfo& server : servers) {
-    if (server.state != "up") continue;
-    EXPECT_GE(server.free, kMiB * 9 / 10) << server.address;
-    EXPECT_LT(server.free, 2 * kMiB) << server.address;
+  EXPECT_EQ(left_on_disk_of(40), 2U);
+  EXPECT_EQ(left_on_disk_of(120), 4U);
+  EXPECT_EQ(left_on_disk_of(1000), 25U);
+}
+
+TEST_F(Reserve, AWriterGetsAServerThatWasFullAMomentAgo) {
+  plan.racks = plan.chunkservers = 3;
+  fill(1);
+  const auto fill_up = [this](int server) { cluster->disk(server).set_capacity(cluster->disk(server).used()); };
+  fill_up(0);
+  world.run_for(2s);
+  ASSERT_TRUE(put(clip(0), text + "more"));
+  cluster->disk(0).set_capacity(kDisk);
+  fill_up(1);
+  world.run_for(2s);
+  const Result<> written_again = put(clip(0), text + text);
+  EXPECT_TRUE(written_again) << written_again.error().text();
+}
+
+TEST_F(Reserve, ServersThatFailedAsLearnersAreTriedAgain) {
+  plan.racks = plan.chunkservers = 3;
+  fill(1);
+  for (const int server : {0, 1}) {
+    cluster->disk(server).set_capacity(cluster->disk(server).used() + kMiB / 4);
+    world.after(3s, [this, server] { cluster->disk(server).set_capacity(kDisk); });
   }
+  const Instant begun = world.now();
+  ASSERT_TRUE(put(clip(0), text + text));
+  EXPECT_LT(world.now() - begun, 15s);
 }
 
 TEST_F(Reserve, AMachineInMaintenanceRaisesNoAlarmAboutSpace) {
