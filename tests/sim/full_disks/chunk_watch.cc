@@ -18,6 +18,8 @@ constexpr Duration kSteadyAfter = 60s;  // until then, the master may doubt the 
 constexpr Duration kCopyLasts = 10s;    // from the master's decision until the watch sees the new member
 constexpr int kRoundsPerStatus = 4;
 
+double in_chunks(std::uint64_t bytes) { return static_cast<double>(bytes) / kChunk; }
+
 }  // namespace
 
 ChunkWatch::ChunkWatch(Operator& op)
@@ -39,6 +41,31 @@ Task<> ChunkWatch::expect_three_replicas() {
 std::string ChunkWatch::counts() const {
   return fmt::format("up to {} % used, {} new chunks, {} of them with two replicas, {} background copies",
                      fullest_percent_, new_chunks_, new_with_two_, copies_);
+}
+
+std::string ChunkWatch::describe_space() const {
+  const std::map<ChunkHandle, master::Chunk> live = live_chunks();
+  std::map<ChunkHandle, std::vector<std::uint64_t>> replicas;
+  std::string text = "in chunks, live/used/size:";
+  for (Daemon* server : site_.members(bus::kChunkserver)) {
+    text += fmt::format(" {}{}", server->machine().name, server->up() ? "" : " (down)");
+    for (std::size_t i = 0; i < server->disk_sizes().size(); ++i) {
+      const auto files = server->disks()[i]->image();
+      std::uint64_t needed = 0;
+      for (const auto& [handle, chunk] : live) {
+        const auto file = files.find(chunkserver::data_path(handle));
+        if (file == files.end() || !chunk.configuration.has(server->id)) continue;
+        needed += file->second.allocated();
+        if (server->up()) replicas[handle].push_back(file->second.allocated());
+      }
+      text += fmt::format(" {:.1f}/{:.1f}/{}", in_chunks(needed), in_chunks(server->disks()[i]->used()),
+                          server->disk_sizes()[i] / kChunk);
+    }
+  }
+  std::map<std::size_t, std::uint64_t> by_count;
+  for (const auto& [handle, sizes] : replicas) by_count[sizes.size()] += sizes.front();
+  for (const auto& [count, bytes] : by_count) text += fmt::format("; {:.1f} on {} servers", in_chunks(bytes), count);
+  return text;
 }
 
 Task<> ChunkWatch::run() {

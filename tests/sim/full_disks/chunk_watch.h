@@ -32,6 +32,8 @@ class ChunkWatch {
   // Returns the chunks of files and snapshots, without the trash.
   std::map<ChunkHandle, master::Chunk> live_chunks() const;
   std::string counts() const;
+  // Says how full each disk is, and how much of the live data has one, two or three running replicas.
+  std::string describe_space() const;
 
  private:
   Task<> run();

@@ -49,17 +49,7 @@ class FullSite {
     return text;
   }
 
-  std::string describe_disks() const {
-    std::string text = "used of all chunks:";
-    for (Daemon* server : site_.members(bus::kChunkserver)) {
-      text += fmt::format(" {}{}", server->machine().name, server->up() ? "" : " (down)");
-      for (std::size_t i = 0; i < server->disk_sizes().size(); ++i) {
-        text += fmt::format(" {:.1f}/{}", static_cast<double>(server->disks()[i]->used()) / kChunk,
-                            server->disk_sizes()[i] / kChunk);
-      }
-    }
-    return text;
-  }
+  std::string describe_disks() const { return watch_ ? watch_->describe_space() : std::string(); }
 
  private:
   // The loss of a machine is the hardest incident, and so the most frequent.

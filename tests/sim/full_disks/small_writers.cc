@@ -7,11 +7,16 @@ using client::Filesystem;
 Task<Duration> Sensor::round() {
   const std::uint64_t count = random_.between(1, 5);
   random_.shuffle(stored_);
-  for (; stored_.size() + count > kFiles; stored_.pop_back()) co_await remove(stored_.back());
+  std::vector<std::uint64_t> sizes;
+  for (; stored_.size() + count > kFiles; stored_.pop_back()) {
+    sizes.push_back(files_[stored_.back()].content.size());
+    co_await remove(stored_.back());
+  }
+  while (sizes.size() < count) sizes.push_back(random_.between(1, kFileMax));
   std::vector<Filesystem::SmallFile> batch;
-  while (batch.size() < count) {
+  for (const std::uint64_t size : sizes) {
     const std::string& path = stored_.emplace_back(next_path());
-    files_[path].content = draw_bytes(random_.between(1, kFileMax));
+    files_[path].content = draw_bytes(size);
     batch.push_back({path, Bytes::of(files_[path].content), {.replace = true, .attributes = {}}});
   }
   const Step store = [&]() -> Task<> {

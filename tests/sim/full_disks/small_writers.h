@@ -9,7 +9,7 @@
 
 namespace gfs::sim::full_disks {
 
-// Stores tiny files, which share packs, and removes random ones.
+// Stores tiny files, which share packs, and replaces random ones with new files of the same size.
 class Sensor final : public Program {
  public:
   using Program::Program;
