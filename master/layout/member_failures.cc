@@ -42,6 +42,13 @@ bool is_one_stalled_copy(const Error& error) {
          error.why[0].reason.starts_with(fmt::format("{}: {}", name_of(Code::deadline), bus::ReadReplica::kind));
 }
 
+using Failure = MemberHealth::Failure;
+
+Failure failure_of(const Reason& reason, const Error& error) {
+  if (reason.reason.starts_with(name_of(Code::no_space))) return Failure::no_space;
+  return is_final(reason) || is_one_stalled_copy(error) ? Failure::final : Failure::passing;
+}
+
 }  // namespace
 
 Task<bool> MemberFailures::reported_by_primary(bus::AccuseMember report) {
@@ -101,7 +108,7 @@ Task<bool> MemberFailures::reported_by_primary(bus::AccuseMember report) {
     if (member.standing != Standing::away && member.standing != Standing::missing) member.standing = Standing::failing;
     member.why = fmt::format("reported by server {}: {}", report.server, report.reason.substr(0, kTextMax));
     // No task that activates the chunk meanwhile may take it as a member again.
-    if (by_itself) health_.note_failure(report.accused, report.handle, true);
+    if (by_itself) health_.note_failure(report.accused, report.handle, no_space ? Failure::no_space : Failure::final);
   }
   Result<bool> changed = co_await reconfigurer_.change(report.handle, chunk, std::move(situation)).outcome();
   // If it has to stay because others are missing, it may try again.
@@ -171,20 +178,22 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
       break;
     case Code::not_found:
       servers_.note_missing(configuration.primary, handle);
-      health_.note_failure(configuration.primary, handle, false);
+      health_.note_failure(configuration.primary, handle, Failure::passing);
       break;
     case Code::no_space:
+      health_.note_failure(configuration.primary, handle, Failure::no_space);
+      co_return;
     case Code::read_only:
     case Code::io_error:
     case Code::corrupt:
-      health_.note_failure(configuration.primary, handle, true);
+      health_.note_failure(configuration.primary, handle, Failure::final);
       co_return;
     case Code::replica_failed:
       for (ServerId server : configuration.members) {
         for (const Reason& reason : error.why) {
           if (!names(reason, server)) continue;
           if (is_final(reason)) finals.insert(server);
-          health_.note_failure(server, handle, is_final(reason) || is_one_stalled_copy(error));
+          health_.note_failure(server, handle, failure_of(reason, error));
           failed.push_back(server);
           if (on_failed_path && !is_final(reason)) on_failed_path(configuration.primary, server);
         }
@@ -197,7 +206,7 @@ Task<> MemberFailures::order_failed(ChunkHandle handle, Chunk chunk, Error error
       failed.push_back(configuration.primary);
       break;
     default:
-      health_.note_failure(configuration.primary, handle, false);
+      health_.note_failure(configuration.primary, handle, Failure::passing);
       failed.push_back(configuration.primary);
       break;
   }

@@ -89,19 +89,23 @@ bus::Member MemberHealth::member(ServerId server) const {
   return member;
 }
 
-void MemberHealth::note_failure(ServerId server, ChunkHandle handle, bool final) {
+void MemberHealth::note_failure(ServerId server, ChunkHandle handle, Failure how) {
   auto [at, first] = failures_.try_emplace({handle, server});
   Failures& failures = at->second;
   if (first || now() - failures.last > kFailuresKept * settings_.suspect_after) failures.first = now();
-  if (final) failures.first = std::min(failures.first, now() - settings_.suspect_after);
+  if (how != Failure::passing) failures.first = std::min(failures.first, now() - settings_.suspect_after);
+  failures.latest = how;
   failures.last = now();
 }
 
 bool MemberHealth::keeps_failing(ServerId server, ChunkHandle handle) const {
   auto found = failures_.find({handle, server});
+  if (found == failures_.end()) return false;
+  const Server* present = servers_.find(server);
+  const bool has_room_again = found->second.latest == Failure::no_space && present && present->space.takes_writes();
   // A stalled disk may answer at any moment. Chunks that can do without an impaired server drop it anyway.
-  const int kept = servers_.impaired().contains(server, now()) ? 1 : kFailuresKept;
-  return found != failures_.end() && now() - found->second.last <= kept * settings_.suspect_after &&
+  const int kept = has_room_again || servers_.impaired().contains(server, now()) ? 1 : kFailuresKept;
+  return now() - found->second.last <= kept * settings_.suspect_after &&
          found->second.last - found->second.first >= settings_.suspect_after;
 }
 

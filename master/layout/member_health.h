@@ -42,8 +42,9 @@ class MemberHealth {
   // The server's addresses, and whether it is up.
   bus::Member member(ServerId server) const;
 
-  // The server failed an order of the master. `final`: another try is useless.
-  void note_failure(ServerId server, ChunkHandle handle, bool final);
+  // The server failed an order of the master. Only after a `passing` failure is another try useful at once.
+  enum class Failure : std::uint8_t { passing, final, no_space };
+  void note_failure(ServerId server, ChunkHandle handle, Failure how);
   // It failed for `suspect_after`, or once for good; after some time without a failure it gets another chance.
   bool keeps_failing(ServerId server, ChunkHandle handle) const;
   void forget_failures(ChunkHandle handle);
@@ -78,6 +79,7 @@ class MemberHealth {
  private:
   struct Failures {
     Instant first{}, last{};
+    Failure latest = Failure::passing;
   };
 
   Instant now() const { return executor_.now(); }

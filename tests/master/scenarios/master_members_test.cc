@@ -163,6 +163,19 @@ TEST_F(MembersTest, I21_NeverBelowTheMinimum) {
   EXPECT_EQ(found(layout.handle).chunk.version, Version{2});
 }
 
+TEST_F(MembersTest, MembersThatWereFullAreTriedAgainAsSoonAsTheyHaveRoom) {
+  add_servers(3);
+  const InodeId file = make_file("/f");
+  const bus::ChunkLayout layout = locate(file).value();
+  auto& primary = server(layout.primary);
+  for (const int i : {0, 1}) primary.configure_why.push_back({secondary(layout, i).id.text(), "no_space: disk full"});
+  primary.configure_answers = {Code::replica_failed};
+  const bus::LocateForWrite again{file, 0, layout.version};
+  EXPECT_FALSE(call_until_ok(again, 1ms));
+  world.clock.run_for(4s);
+  EXPECT_EQ(call_until_ok(again, 1s).value().members.size(), 3u);
+}
+
 // I22: two members report each other. This must end.
 TEST_F(MembersTest, I22_TwoMembersReportingEachOtherComeToAnEnd) {
   add_servers(2);
