@@ -133,8 +133,8 @@ void ChunkWatch::note_members(const master::ReconfigureOp& op) {
   const std::optional<master::Chunk> chunk = state_.chunks().find(op.handle);
   if (!chunk || chunk->configuration.version != op.from) return;
   const master::Configuration& before = chunk->configuration;
-  const auto sound =
-      std::ranges::count_if(before.members, [&](ServerId id) { return is_steady(id) && !before.joins(id); });
+  const auto sound = std::ranges::count_if(
+      op.members, [&](ServerId id) { return before.has(id) && is_steady(id) && !before.joins(id); });
   for (const ServerId member : op.members) {
     if (before.has(member)) continue;
     copied_at_ = site_.now();

@@ -1,7 +1,7 @@
 // ChunkWatch: follows the masters' log with a state of its own, and compares it with the servers' disks and with health.
 //
 //   minimum     a new chunk becomes writable with fewer than two members, or than its policy demands
-//   reserve     a copy of a chunk that has two running replicas leaves its target below floor_for_copies()
+//   reserve     a copy of a chunk that keeps two running replicas leaves its target below floor_for_copies()
 //   health      health is OK although a live chunk has lacked a replica for half a minute
 //   collection  health shows GFS_COLLECTION_REFUSED
 //
