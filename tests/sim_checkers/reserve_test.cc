@@ -174,6 +174,14 @@ TEST_F(Reserve, AMachineInMaintenanceRaisesNoAlarmAboutSpace) {
   EXPECT_EQ(status().room.missing, 0U);
 }
 
+TEST_F(Reserve, AServerWithoutAWritableDiskTakesNoCopiesInTheForecast) {
+  fill(4);
+  EXPECT_FALSE(status().room.too_few_servers);
+  for (const int server : {0, 1}) cluster->disk(server).set_faults({.read_only = true});
+  world.run_for(2min);
+  EXPECT_TRUE(status().room.too_few_servers);
+}
+
 TEST_F(Reserve, RepairCountsTheTrashAsFree) {
   fill(82);
   while (removed < 30) ASSERT_TRUE(world.run(filesystem->remove(clip(removed++))));

@@ -242,6 +242,7 @@ TEST_F(ChunkMoves, ADiskThatFailsAtAnyStepLeavesNoWrongReplica) {
       SCOPED_TRACE(fmt::format("after {} steps, disk {}", steps, failing));
       running = fail_during_move(failing, steps);
       if (world.run(grow(2, 0, "new"))) model.replace(0, 3, "new");
+      EXPECT_TRUE(std::ranges::none_of(disks().page({}, 10), &ChunkInfo::superseded));
       EXPECT_TRUE(content() == model) << content().substr(0, 100);
       start();
       EXPECT_TRUE(content() == model) << content().substr(0, 100);

@@ -118,6 +118,9 @@ TEST_F(DisksTest, C15_DiskOfAnotherServerIsNamedAndLeftAlone) {
   EXPECT_EQ(told(1).state, DiskState::failed);
   EXPECT_EQ(on(0, 0, 2).size(), 2u);
   EXPECT_TRUE(contents(disk(0, 1)) == before);
+  EXPECT_EQ(told(1).owner, id_of(1));
+  for (const std::string& path : disk(0, 1).files()) disk(0, 1).lose_file(path);
+  EXPECT_TRUE(until([this] { return told(1).owner.nil(); }, 2min)) << "the disk has been taken out";
 }
 
 TEST_F(DisksTest, ACopyOfAServersOwnDiskPreventsItsStart) {
