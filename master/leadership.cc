@@ -108,8 +108,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
                        return space.few_fit || space.nearly_full + space.full > 0;
                      }),
       expiry_(
-          executor_, state_, journal_, open_inodes_, restore_pause_, [this] { return collector_.held_back(); },
-          to_ms(settings_.trash)),
+          executor_, state_, journal_, open_inodes_, barrier_, restore_pause_,
+          [this] { return collector_.held_back(); }, to_ms(settings_.trash)),
       trash_(state_, journal_, expiry_, [this] { return collector_.held_back(); }, {settings_.trash_items}),
       policies_(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
@@ -140,7 +140,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
              {settings_.replicas, settings_.lease, settings_.trash_items, settings_.minimum_for_writing}),
       events_(state_, journal_, replica.events, {}),
       groups_(state_, journal_, syncer_, executor_,
-              {to_ms(settings_.trash), [this] { return collector_.held_back(); }, open_inodes_}),
+              {to_ms(settings_.trash), [this] { return collector_.held_back(); }, open_inodes_, barrier_}),
       keys_(executor_, state_, journal_, replica.keys,
             {settings_.keys, hex(replica.group->raft().self()), settings_.first_admin, settings_.make_admin,
              [this](ServerId server) { return servers_.up(server, executor_.now()); },

@@ -135,6 +135,7 @@ class Leadership {
   SnapshotService snapshots_;
   SnapshotScheduler scheduler_;
   FileSyncer syncer_;
+  WriteBarrier barrier_{state_, journal_, servers_, layout_, syncer_, endpoint_};
   WrittenService written_;
   PackService packs_;
   OpenPacks open_packs_;

@@ -56,6 +56,11 @@ class WrittenChunks {
     if (found != chunks_.end() && found->second.written.overwritten_ms != 0) put_back(fork, found->second.written, now);
   }
 
+  bool has_overwrite(ChunkHandle handle) const {
+    const auto found = chunks_.find(handle);
+    return found != chunks_.end() && found->second.written.overwritten_ms != 0;
+  }
+
   // Removes and returns up to `most` chunks that are due, oldest first.
   std::vector<std::pair<ChunkHandle, Written>> take(Instant now, std::size_t most) {
     std::vector<std::pair<ChunkHandle, Written>> out;

@@ -22,8 +22,10 @@ Task<> WrittenReports::run() {
       const std::optional<CommittedTo> to = order_.committed(handle, order_.leads(handle));
       const std::int64_t overwritten_ms = written.date(executor_.now(), master_.master_says());
       report.push_back({handle, to ? to->length : 0, overwritten_ms, written.synced});
+      if (written.overwritten_ms != 0) in_flight_.insert(handle);
     }
     const Result<bus::ReportWritten::Reply> reply = co_await master_.report_written(std::move(report)).outcome();
+    in_flight_.clear();
     if (!reply && reply.error().code == Code::unknown_kind) continue;  // an older master
     if (!reply) {
       more = false;

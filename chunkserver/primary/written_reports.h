@@ -31,6 +31,9 @@ class WrittenReports {
   // The callback for ForkService::on_forked.
   void note_fork(ChunkHandle source, ChunkHandle fork) { chunks_.note_fork(source, fork, executor_.now()); }
 
+  // Whether the master has yet to answer the report of an overwrite.
+  bool has_overwrite(ChunkHandle handle) const { return chunks_.has_overwrite(handle) || in_flight_.contains(handle); }
+
   // Reports from time to time. Runs until it is cancelled.
   Task<> run();
 
@@ -39,6 +42,7 @@ class WrittenReports {
   const PrimaryOrder& order_;
   MasterLink& master_;
   WrittenChunks chunks_;
+  std::set<ChunkHandle> in_flight_;  // the overwritten chunks of the report that is being sent
 };
 
 }  // namespace gfs::chunkserver

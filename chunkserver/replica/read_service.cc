@@ -54,7 +54,11 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
 }
 
 Task<bus::ChunkLength::Reply> ReadService::length(bus::ChunkLength ask, bus::Caller caller) {
-  if (ask.wait_ms == 0) co_return co_await length_now(ask);
+  if (ask.wait_ms == 0) {
+    bus::ChunkLength::Reply reply = co_await length_now(ask);
+    reply.overwritten = has_unreported_overwrite(ask.handle);
+    co_return reply;
+  }
   co_await growth_.room();
   Executor& executor = endpoint_.executor();
   const Duration wanted = std::min<Duration>(std::chrono::milliseconds(ask.wait_ms), kWaitMax);

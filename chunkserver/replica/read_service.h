@@ -14,6 +14,7 @@
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 
@@ -46,6 +47,9 @@ class ReadService {
 
   Task<bus::ReadChunk::Reply> read(bus::ReadChunk ask, bus::Caller caller);
   Task<bus::ChunkLength::Reply> length(bus::ChunkLength ask, bus::Caller caller);
+
+  // For bus::ChunkLength::Reply::overwritten.
+  std::function<bool(ChunkHandle)> has_unreported_overwrite = [](ChunkHandle) { return false; };
 
  private:
   Task<bus::ChunkLength::Reply> length_now(bus::ChunkLength ask);

@@ -45,7 +45,8 @@ FrozenState::FrozenState(const MasterState& state)
       restored_(state.restored().freeze()),
       claims_(state.claims().freeze()),
       undeletes_(frozen_if_used(state.undeletes())),
-      cuts_(state.cuts().freeze()) {
+      cuts_(state.cuts().freeze()),
+      barred_files_(state.names().trash().freeze_barred()) {
   if (state.tables_.order_lead > 0) put(order_lead_, static_cast<std::uint64_t>(state.tables_.order_lead));
   if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
   put(head_, state.index_);
@@ -203,6 +204,11 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
     case PieceKind::cuts:
       piece = std::exchange(cuts_, {});
       return !piece.empty();
+    case PieceKind::barred_files:
+      if (barred_files_.empty()) return false;
+      piece = std::move(barred_files_.back());
+      barred_files_.pop_back();
+      return true;
     case PieceKind::claims:
       if (claims_.empty()) return false;
       piece = std::move(claims_.back());
@@ -326,6 +332,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.undeletes.load(piece);
     case PieceKind::cuts:
       return state_.tables_.cuts.load(piece);
+    case PieceKind::barred_files:
+      return state_.tables_.names.trash().load_barred(piece);
     case PieceKind::claims:
       return state_.tables_.claims.load(piece);
     case PieceKind::restored:

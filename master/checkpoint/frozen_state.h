@@ -61,9 +61,10 @@ enum class PieceKind : std::uint8_t {
   restored = 41,
   claims = 42,
   undeletes = 43,
-  cuts = 44
+  cuts = 44,
+  barred_files = 45
 };
-inline constexpr PieceKind kLastPiece = PieceKind::cuts;
+inline constexpr PieceKind kLastPiece = PieceKind::barred_files;
 
 class FrozenState {
  public:
@@ -105,6 +106,7 @@ class FrozenState {
   std::vector<std::string> claims_;
   EntryMap::Frozen undeletes_;
   std::string cuts_;
+  std::vector<std::string> barred_files_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

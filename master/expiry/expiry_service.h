@@ -19,19 +19,20 @@
 #include "master/expiry/expiry_queue.h"
 #include "master/expiry/restore_pause.h"
 #include "master/expiry/slow_readers.h"
-#include "master/journal/journal.h"
+#include "master/layout/write_barrier.h"
 
 namespace gfs::master {
 
 class ExpiryService {
  public:
   // `in_doubt` returns why nothing may be deleted now, or nothing. `trash` is the default time in the trash.
-  ExpiryService(Executor& executor, const MasterState& state, Journal& journal, OpenInodes& open, RestorePause& pause,
-                std::function<std::string()> in_doubt, WallMs trash)
+  ExpiryService(Executor& executor, const MasterState& state, Journal& journal, OpenInodes& open, WriteBarrier& barrier,
+                RestorePause& pause, std::function<std::string()> in_doubt, WallMs trash)
       : executor_(executor),
         state_(state),
         journal_(journal),
         open_(open),
+        barrier_(barrier),
         pause_(pause),
         in_doubt_(std::move(in_doubt)),
         trash_(trash) {}
@@ -85,6 +86,9 @@ class ExpiryService {
   std::vector<ExpireFilesOp::Mirror> mirrors_of(InodeId holder) const;
   void take_attached();
   Task<> enforce(InodeId holder, Tree* tree);
+  // Takes the files that do not pass the barrier out of the op.
+  Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> stop_writers(ExpireFilesOp* op);
+  bool waits_for_servers(InodeId file, const Error& why);
   Task<> scan(InodeId holder, Tree* tree);
   Task<bus::SetExpiry::Reply> estimate(InodeId holder, ExpiryRule rule, InodeId ignored_rule);
   bool has_limit(InodeId holder) const;
@@ -93,6 +97,7 @@ class ExpiryService {
   const MasterState& state_;
   Journal& journal_;
   OpenInodes& open_;
+  WriteBarrier& barrier_;
   RestorePause& pause_;
   const std::function<std::string()> in_doubt_;
   const WallMs trash_;
@@ -103,6 +108,7 @@ class ExpiryService {
   std::map<InodeId, Tree> trees_;
   std::vector<std::pair<InodeId, InodeId>> attached_;  // since the last round: the rule's directory, and the inode
   bool has_missed_attached_ = false;
+  std::map<InodeId, Instant> unreachable_since_;  // due files that cannot be frozen
 };
 
 }  // namespace gfs::master

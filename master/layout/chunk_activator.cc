@@ -97,7 +97,8 @@ bool ChunkActivator::is_active(ChunkHandle handle, const Chunk& chunk) const {
 
 bool ChunkActivator::must_be_frozen(ChunkHandle handle, const Chunk& chunk) const {
   return (chunk.shared() && !is_open_pack(handle, chunk)) || frozen_.contains(handle) ||
-         is_in_closed_tree(chunk.inode) || awaits_copy(state_.names(), chunk.inode);
+         is_in_closed_tree(chunk.inode) || awaits_copy(state_.names(), chunk.inode) ||
+         closed_files_.contains(chunk.inode) || state_.names().is_barred(chunk.inode);
 }
 
 bool ChunkActivator::is_in_closed_tree(InodeId inode) const {

@@ -91,6 +91,9 @@ class ChunkActivator {
   void close_tree(InodeId head) { closed_trees_.insert(head); }
   void open_tree(InodeId head) { closed_trees_.erase(closed_trees_.find(head)); }
   bool is_in_closed_tree(InodeId inode) const;
+  // The same for the chunks of one file. Counted.
+  void close_file(InodeId file) { closed_files_.insert(file); }
+  void open_file(InodeId file) { closed_files_.erase(closed_files_.find(file)); }
   // `opened` is called with the file of a chunk whenever that chunk may begin to take mutations.
   void on_opened(std::function<void(InodeId file)> opened) { opened_ = std::move(opened); }
 
@@ -156,6 +159,7 @@ class ChunkActivator {
   // State.
   std::multiset<ChunkHandle> frozen_;          // for snapshots that are being made
   std::multiset<InodeId> closed_trees_;        // likewise
+  std::multiset<InodeId> closed_files_;        // that are about to be removed
   std::map<ChunkHandle, Failure> inactive_;    // could not be made active, since when
   std::map<ChunkHandle, Failure> failed_;      // clients could not use it, since when
   std::map<ChunkHandle, Renewal> renewals_;    // since it was active last

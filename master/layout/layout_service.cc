@@ -119,6 +119,7 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
   const ChunkHandle before = state_.chunks().at(ask.inode, ask.index);
   for (int round = 0; round < kRoundsMax; ++round) {
     co_await layout_.freezer.wait_until_writable(ask.inode);
+    co_await state_.names().check_changeable(ask.inode);
     ChunkHandle handle = co_await layout_.copies.own_chunk(ask.inode, ask.index);
     if (handle.value == 0) handle = co_await allocate(ask.inode, ask.index);
     co_await layout_.failures.reported_by_client(ask.unreachable, handle, ask.failed);
@@ -160,6 +161,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
   for (int round = 0; round < kEndRoundsMax; ++round) {
     (void)co_await state_.names().file(ask.inode);
     co_await layout_.freezer.wait_until_writable(ask.inode);
+    co_await state_.names().check_changeable(ask.inode);
     const std::uint32_t end = state_.chunks().end(ask.inode);
     ChunkHandle last = end > 0 ? state_.chunks().at(ask.inode, end - 1) : ChunkHandle{};
     if (last.value == 0 || state_.chunks().find(last)->sealed) {

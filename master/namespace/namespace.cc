@@ -177,7 +177,12 @@ bool Namespace::is_in_snapshot(InodeId id) const {
   return is_within(id, snapshots_.directory()) || (pending_copy_ && is_within(id, pending_copy_->head));
 }
 
+// Another name of the file may have come back with a tree.
+bool Namespace::is_barred(InodeId id) const { return trash_.barred().contains(id) && !is_live(*this, main_name(id)); }
+
 Result<> Namespace::check_changeable(InodeId id) const {
+  if (is_barred(id))
+    return fail(Code::not_found, "file {} was removed, because it had been processed or had expired", id);
   if (!is_in_snapshot(id)) return {};
   return fail(Code::refused, "{}: nothing in /{} can be changed: snapshots are read-only", name_of(id), kSnapshotsName);
 }

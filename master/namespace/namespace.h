@@ -134,7 +134,9 @@ class Namespace {
   bool is_within(InodeId id, InodeId top) const;
   // True in a read-only snapshot, for the directory of all snapshots, and in the pending copy.
   bool is_in_snapshot(InodeId id) const;
-  // refused if is_in_snapshot().
+  // True for a file that is in Trash::barred() and has no live name.
+  bool is_barred(InodeId id) const;
+  // refused if is_in_snapshot(); not_found if is_barred().
   Result<> check_changeable(InodeId id) const;
 
   // The usage below a directory, without the directory itself.

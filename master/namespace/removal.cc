@@ -109,6 +109,7 @@ Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view pa
     CHECK(made, "the quota and the path were checked");
   }
   names.trash().erase(item);
+  names.trash().barred().erase(names.resolve(item));
   names.shrink({}, names.whole(item));
   names.attach(*names.place(path), item, now);
   names.notify(&NamespaceObserver::after_graft, item);
@@ -175,6 +176,7 @@ std::size_t erase_leaf(Namespace& names, InodeId leaf, InodeId item) {
     names.entries().erase(parent, name, names.placed());
     --names.change(parent)->size;
   }
+  names.trash().barred().erase(leaf);
   names.erase(leaf);
   return updated;
 }

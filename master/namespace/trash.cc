@@ -23,6 +23,23 @@ Result<> Trash::check_loaded() {
   return {};
 }
 
+std::vector<std::string> Trash::freeze_barred() const {
+  constexpr std::size_t kBarredPieceMin = 32 << 10;
+  std::vector<std::string> pieces;
+  for (const std::string& row : barred_.freeze()) {
+    if (pieces.empty() || pieces.back().size() >= kBarredPieceMin) pieces.emplace_back();
+    pieces.back() += row;
+  }
+  return pieces;
+}
+
+Result<> Trash::load_barred(std::string_view piece) {
+  for (ByteReader rows(piece); !rows.done();) {
+    if (!barred_.load(rows)) return fail(Code::malformed, "the barred files of the trash are damaged");
+  }
+  return {};
+}
+
 void Trash::extend(TrashItem item, WallMs until) {
   if (item.until >= until) return;
   erase(item.inode);
@@ -55,6 +72,8 @@ std::string Trash::dump() const {
     text += fmt::format("trash {} until {} removed {} {}\n", item.inode, item.until, item.removed, item.path);
     return true;
   });
+  for (InodeId file = barred_.next_after({}); file.value != 0; file = barred_.next_after(file))
+    text += fmt::format("barred {}\n", file);
   return text;
 }
 

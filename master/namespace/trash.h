@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "master/containers/inode_set.h"
 #include "master/namespace/detached_inodes.h"
 
 namespace gfs::master {
@@ -34,6 +35,10 @@ class Trash : public DetachedInodes<TrashItem> {
   void erase(InodeId item);
   Result<> check_loaded();
   const std::set<InodeId>& lingering() const { return lingering_; }
+  // The files that `--remove` or expiry has removed, from log level 9 on. They accept no writes until they are restored.
+  auto& barred(this auto& self) { return self.barred_; }
+  std::vector<std::string> freeze_barred() const;
+  Result<> load_barred(std::string_view piece);
 
   // Keeps an item at least until then.
   void extend(TrashItem item, WallMs until);
@@ -45,6 +50,7 @@ class Trash : public DetachedInodes<TrashItem> {
 
  private:
   std::set<InodeId> lingering_;  // derived from the rows
+  InodeSet barred_;
 };
 
 }  // namespace gfs::master

@@ -1,32 +1,35 @@
 #include "master/queues/input_remover.h"
 
+#include "base/log.h"
 #include "master/expiry/slow_readers.h"
 
 namespace gfs::master {
 
 Task<> InputRemover::remove_due(std::vector<InodeId> files) {
-  std::erase_if(files,
-                [this](InodeId file) { return removable_name(state_, file).value == 0 || may_have_writer(file); });
-  if (files.empty() || state_.restored().is_unsettled() || !settings_.held_back().empty()) co_return;
-  RemoveProcessedOp op{{}, settings_.trash, known_mirrors(state_.cursors())};
-  std::erase_if(files, [&](InodeId file) {
-    const InodeId name = removable_name(state_, file);
-    return journal_.now() - arrival_of(state_, name) < to_ms(kMirrorWait) &&
-           std::ranges::any_of(op.mirrors, [&](const auto& mirror) { return may_lack(mirror, state_, name); });
+  constexpr Duration kRemovalAwaited = 500ms;
+  // A mount reports a writer that has opened its file before it was watched. The writer would get an error.
+  std::erase_if(files, [this](InodeId file) {
+    return removable_name(state_, file).value == 0 || settings_.open.is_written(file) || retry_at_.contains(file) ||
+           removals_.flies(file);
   });
-  for (std::span<const InodeId> rest(files); !rest.empty(); rest = rest.subspan(op.files.size())) {
-    const std::span<const InodeId> some = rest.first(std::min(rest.size(), RemoveProcessedOp::kFilesMax));
-    op.files.assign(some.begin(), some.end());
-    (void)co_await journal_.commit(op);
+  if (files.empty() || !may_remove_any()) co_return;
+  const std::vector<ExpireFilesOp::Mirror> mirrors = known_mirrors(state_.cursors());
+  std::vector<Task<>> removals;
+  for (const InodeId file : files) {
+    const InodeId name = removable_name(state_, file);
+    const auto lacks_it = [&](const auto& mirror) { return may_lack(mirror, state_, name); };
+    if (journal_.now() - arrival_of(state_, name) >= to_ms(kMirrorWait) || std::ranges::none_of(mirrors, lacks_it))
+      removals.push_back(removals_.join(file, remove(file)).landing);
   }
+  (void)co_await with_deadline(executor_, executor_.now() + kRemovalAwaited, "removing", all_of(std::move(removals)));
 }
 
 Task<> InputRemover::run() {
   constexpr std::size_t kExaminedPerSecond = 4096;
-  began_ = journal_.now();
   DirectoryGroups::Key in_group;
   for (InodeId after;;) {
     co_await executor_.sleep(1s);
+    std::erase_if(retry_at_, [now = executor_.now()](const auto& one) { return one.second <= now; });
     const auto& groups = state_.directory_groups().all();
     std::vector<InodeId> files;
     auto group = groups.lower_bound(in_group);
@@ -43,14 +46,24 @@ Task<> InputRemover::run() {
   }
 }
 
-bool InputRemover::may_have_writer(InodeId file) {
-  constexpr WallMs kReportedMs = 3000;  // after the open
-  if (state_.mounts().all().empty()) return false;
-  const Inode& inode = *state_.names().inode(file);
-  const WallMs now = journal_.now();
-  const bool awaits_reports = inode.written <= began_ && now < began_ + bus::MountLook::kOpenMs / 2;
-  return awaits_reports || !settings_.open.is_complete() || settings_.open.is_written(file) ||
-         (inode.appends && now < inode.written + kReportedMs);
+Task<> InputRemover::remove(InodeId file) {
+  constexpr Duration kRetryAfter = 5s;
+  const Result<std::unique_ptr<WriteBarrier::Hold>> hold = co_await settings_.barrier.raise(file).outcome();
+  if (!hold) {
+    retry_at_[file] = executor_.now() + kRetryAfter;
+    if (hold.error().code != Code::conflict)
+      log::write_limited(log::Level::warn, "removal_waits", {{"why", hold.error().text()}});
+    co_return;
+  }
+  if (!batches_.contains(last_batch_) || batches_[last_batch_].size() == RemoveProcessedOp::kFilesMax) ++last_batch_;
+  batches_[last_batch_].push_back(file);
+  co_await commits_.join(last_batch_, commit(last_batch_)).landing;
+}
+
+Task<> InputRemover::commit(std::uint64_t batch) {
+  co_await executor_.sleep(Duration::zero());
+  RemoveProcessedOp op{std::move(batches_.extract(batch).mapped()), settings_.trash, known_mirrors(state_.cursors())};
+  if (may_remove_any()) (void)co_await journal_.commit(std::move(op));
 }
 
 }  // namespace gfs::master

@@ -65,7 +65,7 @@ struct Op {
 
 // The level of a log says how new a program must be to read it and its checkpoints. After an update a master writes only
 // what the log's level has, so that the program before can go on with it. `upgrade finalize` ends that.
-inline constexpr std::uint32_t kLevel = 8;
+inline constexpr std::uint32_t kLevel = 9;
 std::uint32_t level_of(const OpBody& body);
 
 // Never 0.

@@ -60,6 +60,8 @@ inline constexpr std::uint32_t kLevelOfTags = 8;
 inline constexpr std::uint32_t kLevelOfPadding = 8;
 // A truncation is logged before it cuts a chunk.
 inline constexpr std::uint32_t kLevelOfNotedCuts = 8;
+// A file that `--remove` or expiry has put into the trash accepts no writes.
+inline constexpr std::uint32_t kLevelOfBarredFiles = 9;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -18,6 +18,7 @@ struct MountFixture : testing::Test {
     plan.chunk_size = 64 << 20;
     return plan;
   }
+  explicit MountFixture(Plan plan = site_plan()) : scene(world, std::move(plan)) {}
   void SetUp() override {
     ASSERT_TRUE(world.run(scene.start(), 120s));
     process.emplace(scene, 0, 1);
@@ -33,7 +34,7 @@ struct MountFixture : testing::Test {
   SystemCalls& calls() { return process->calls; }
 
   SimExecutor world;
-  Scene scene{world, site_plan()};
+  Scene scene;
   std::optional<MountProcess> process;
   OpenFile file;
 };

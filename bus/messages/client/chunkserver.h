@@ -230,8 +230,10 @@ struct ChunkLength {
     std::uint64_t length = 0;  // as far as it is committed
     Version version;
     bool sealed = false;
-    bool in_doubt = false;  // as in ReadChunk
-    GFS_FIELDS(length, version, sealed, in_doubt);
+    bool in_doubt = false;     // as in ReadChunk
+    bool overwritten = false;  // without `wait_ms`: this server has yet to report an overwrite (ReportWritten)
+    std::size_t unused_fields() const { return overwritten ? 0 : 1; }
+    GFS_FIELDS(length, version, sealed, in_doubt, overwritten);
   };
   ChunkHandle handle;
   Version version;

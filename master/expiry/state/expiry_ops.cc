@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "bus/messages/client/policy.h"
 #include "master/expiry/state/expirable.h"
+#include "master/namespace/hard_links.h"
 #include "master/namespace/path.h"
 #include "master/namespace/removal.h"
 #include "master/state/event_builder.h"
@@ -110,7 +111,11 @@ Decision apply_op(StateUpdate& update, const ExpireFilesOp& op) {
 std::size_t discard_name(StateUpdate& update, InodeId name, TrashPeriod period, Decision& decision) {
   const std::string path = entry_path(update.names, name);
   const NamePlace at{update.names.inode(name)->parent, std::string_view(path).substr(path.rfind('/') + 1), path};
+  const InodeId file = update.names.resolve(name);
   const RemovedTree removed = discard_entry(update.names, at, period, update.shown);
+  if (update.tables.level >= kLevelOfBarredFiles && update.state.check_file(file) &&
+      count_live_names(update.names, file) == 0 && !MUTANT("removed_input_stays_writable"))
+    update.names.trash().barred().insert(file, 0);
   for (const InodeId gone : removed.files) (void)update.drop_chunks(gone, 0);
   decision.files += removed.what.files;
   decision.directories += removed.what.directories;

@@ -43,7 +43,7 @@ struct ExpireFilesOp {
 };
 Decision apply_op(StateUpdate& update, const ExpireFilesOp& op);
 
-// Removes a name, counts it in the decision, and returns the length of its path.
+// Removes a name, counts it in the decision, and returns the length of its path. A file that loses its last name is barred.
 std::size_t discard_name(StateUpdate& update, InodeId name, TrashPeriod period, Decision& decision);
 // The master's time since which this name has had its content.
 WallMs arrival_of(const MasterState& state, InodeId name);

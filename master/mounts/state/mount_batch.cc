@@ -90,7 +90,7 @@ Result<> MountBatch::check_reachable(InodeId id) const {
 Result<> MountBatch::check_writable(InodeId id) const {
   if (Result<> reachable = check_reachable(id); !reachable) return reachable;
   Result<> changeable = names_.check_changeable(id);
-  if (!changeable) changeable.error().code = Code::read_only;
+  if (!changeable) changeable.error().code = names_.is_barred(id) ? Code::stale_version : Code::read_only;
   return changeable;
 }
 

@@ -18,10 +18,10 @@
 #include <utility>
 #include <vector>
 
+#include "master/containers/inode_set.h"
 #include "master/queues/state/arrival_stamps.h"
 #include "master/queues/state/consumer_groups.h"
 #include "master/queues/state/group_rules.h"
-#include "master/queues/state/inode_set.h"
 #include "master/queues/state/settling_files.h"
 
 namespace gfs::master {

@@ -48,6 +48,8 @@ void finish_cut(StateUpdate& update, InodeId file) {
 Result<> precheck(const MasterState& state, const SetSizeOp& op) { return state.check_changeable_file(op.inode); }
 
 Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
+  // A writer may still sync or close a removed file if the log had all of its writes.
+  if (update.names.is_barred(op.inode) && !op.changed && op.size <= update.names.inode(op.inode)->size) return {};
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
   update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);

@@ -44,7 +44,7 @@ class Workers(ClusterTest):
     def test_a_log_that_was_open_before_its_group_is_not_removed(self):
         with (self.inbox / "a").open("ab", buffering=0) as file:
             file.write(b"first ")
-            time.sleep(1)
+            time.sleep(4)  # the mount reports the open file
             self.consume("--settle", "1s", "--remove")
             time.sleep(5)
             file.write(b"second")

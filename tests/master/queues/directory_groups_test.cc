@@ -165,6 +165,22 @@ TEST_F(DirectoryGroupTest, OnlyTheProcessedVersionIsRemoved) {
   EXPECT_THAT(work(), ElementsAre("/in/dead"));
 }
 
+TEST_F(DirectoryGroupTest, ARemovedInputIsBarredWhileItIsInTheTrash) {
+  has_rules = true;
+  const std::vector<InodeId> files{write("/in/restored"), write("/in/purged")};
+  work();
+  run(RemoveProcessedOp{files, 60'000});
+  EXPECT_EQ(state.apply({{}, SetSizeOp{files[0], 11}}).code, Code::not_found);
+  EXPECT_EQ(state.apply({{}, SetSizeOp{files[0], 10, true}}).code, Code::not_found);
+  EXPECT_EQ(state.apply({{}, TruncateOp{.inode = files[0]}}).code, Code::not_found);
+  run(SetSizeOp{files[0], 10, false, true});
+  run(RestoreOp{files[0], "/out/restored"});
+  run(SetSizeOp{files[0], 11});
+  time += 60'000;
+  run(PurgeOp{10});
+  EXPECT_EQ(state.names().trash().barred().size(), 0u);
+}
+
 TEST_F(DirectoryGroupTest, AFileThatLeftItsJobsPathIsNotRemoved) {
   has_rules = true;
   const InodeId file = write("/in/a");

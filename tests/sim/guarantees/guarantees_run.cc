@@ -226,6 +226,7 @@ Task<> exercise(Stage& stage, std::string& counts) {
   if (versions) {
     features.push_back(rewritten_files(stage, writers.mount()));
     features.push_back(settling_uploads(stage, writers.mount()));
+    features.push_back(unclaimed_writes(stage));
   }
   Outages outages(stage, writers, features);
   TaskGroup users;

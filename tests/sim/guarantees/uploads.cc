@@ -69,6 +69,8 @@ class SettlingUploads final : public Feature {
     if (way == "mount") {
       const mounts::OpenFile file = co_await mount_.open("uploads/" + name, mounts::Access::create);
       co_await stage_.pause(stall);
+      const bool was_removed = !co_await filesystem.exists(path) && (co_await file->status()).links == 0;
+      if (was_removed) stage_.site.found("uploads", name + " was removed while it was open");
       co_await file->append(start);
       co_await stage_.pause(stall);
       co_await file->append(">");

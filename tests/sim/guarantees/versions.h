@@ -12,5 +12,8 @@ std::unique_ptr<Feature> rewritten_files(Stage& stage, mounts::SystemCalls& moun
 // `uploads`: two groups that settle process every final content and no open file, one job for each path at a time. Then
 // the file is removed.
 std::unique_ptr<Feature> settling_uploads(Stage& stage, mounts::SystemCalls& mount);
+// `removals`: no write that was acknowledged to a writer without a claim ends in the trash unprocessed. Such a writer fails
+// only if its file is removed, and a file from the trash is writable again.
+std::unique_ptr<Feature> unclaimed_writes(Stage& stage);
 
 }  // namespace gfs::sim::guarantees

@@ -1,4 +1,4 @@
-#include "master/queues/state/inode_set.h"
+#include "master/containers/inode_set.h"
 
 #include <bit>
 

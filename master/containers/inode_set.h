@@ -19,7 +19,7 @@ class InodeSet {
  public:
   void insert(InodeId id, WallMs now);
   void erase(InodeId id);
-  bool contains(InodeId id) const { return size_ > 0 && next_after(InodeId{id.value - 1}) == id; }
+  bool contains(InodeId id) const { return size_ > 0 && id.value != 0 && next_after(InodeId{id.value - 1}) == id; }
   std::uint64_t size() const { return size_; }
   // The smallest member above `id`, and the largest member; {0}: there is none.
   InodeId next_after(InodeId id) const;

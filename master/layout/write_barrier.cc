@@ -1,0 +1,105 @@
+#include "master/layout/write_barrier.h"
+
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "base/probe.h"
+
+namespace gfs::master {
+
+namespace {
+
+// An activation that takes longer continues, and serves the next attempt.
+constexpr Duration kActivationTime = 2s;
+
+}  // namespace
+
+Task<std::unique_ptr<WriteBarrier::Hold>> WriteBarrier::raise(InodeId file) {
+  if (layout_.truncation.cuts(file)) co_await fail(Code::conflict, "file {} is being truncated", file);
+  auto hold = std::make_unique<Hold>(layout_, file);
+  if (MUTANT("removal_without_proof")) co_return hold;
+  std::vector<ChunkHandle> handles;
+  std::vector<Task<Contents>> stops;
+  for (const ChunkHandle handle : state_.chunks().range(file, state_.chunks().part(file) ? 1 : 0, kChunksMax)) {
+    const Chunk chunk = *state_.chunks().find(handle);
+    if (chunk.configuration.unwritten && !layout_.restores.is_old(handle, chunk)) continue;
+    handles.push_back(handle);
+    stops.push_back(stop_chunk(hold.get(), handle));
+  }
+  std::vector<Result<Contents>> stopped = co_await all_of(std::move(stops));
+  for (std::size_t i = 0; i < handles.size(); ++i) {
+    if (stopped[i]) co_await compare(file, handles[i], *stopped[i]);
+  }
+  for (const Result<Contents>& one : stopped) {
+    if (!one) co_await fail(Code::unavailable, "file {} cannot be frozen: {}", file, one.error().text());
+  }
+  co_return hold;
+}
+
+Task<WriteBarrier::Contents> WriteBarrier::stop_chunk(Hold* hold, ChunkHandle handle) {
+  if (Result<Contents> contents = co_await freeze_present_version(handle).outcome()) co_return *contents;
+  PROBE("a chunk was activated for the removal of its file");
+  const Instant until = endpoint_.executor().now() + kActivationTime;
+  const Semaphore::Held turn = co_await with_deadline(endpoint_.executor(), until, "freezing", activations_.take(1));
+  layout_.active.forget(handle);  // a frozen version may have lost a member since
+  std::vector<ChunkHandle> chunks{handle};
+  co_await layout_.freezer.freeze(hold->freeze_, std::move(chunks), until);
+  co_return co_await ask_members(handle);
+}
+
+Task<WriteBarrier::Contents> WriteBarrier::freeze_present_version(ChunkHandle handle) {
+  const Semaphore::Held turn = co_await freezes_.take(1);
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  if (!chunk || !layout_.reconfigurer.is_settled(handle, *chunk) ||
+      !layout_.health.all_usable(handle, chunk->configuration))
+    co_await fail(Code::unavailable, "chunk {} needs another version", handle);
+  Result<bus::Configure::Reply> frozen = co_await layout_.orders.configure(handle, *chunk, true).outcome();
+  layout_.active.forget_up_to(handle, chunk->configuration.version);  // even if only the answer was lost
+  // A primary that cannot resume the version acknowledges nothing in it either.
+  if (!frozen && frozen.error().code != Code::conflict) co_await fail(std::move(frozen));
+  co_return co_await ask_members(handle);
+}
+
+// An overwrite is reported by the member that was the primary at its time.
+Task<WriteBarrier::Contents> WriteBarrier::ask_members(ChunkHandle handle) {
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  if (!chunk) co_return fail(Code::not_found, "chunk {} no longer exists", handle);
+  const bus::ChunkLength ask{handle, chunk->configuration.version};
+  std::vector<Task<Contents>> requests;
+  for (const ServerId member : chunk->configuration.members) {
+    const Server* server = servers_.find(member);
+    if (server == nullptr || !server->registered())
+      co_return fail(Code::unavailable, "server {} has not registered yet", member);
+    requests.push_back(endpoint_.call(bus::Peer::on(server->route), ask));
+  }
+  Contents all;
+  std::vector<Result<Contents>> replies = co_await all_of(std::move(requests));
+  for (Result<Contents>& reply : replies) {
+    const Contents one = co_await std::move(reply);
+    all.length = std::max(all.length, one.length);
+    all.overwritten = all.overwritten || one.overwritten;
+  }
+  co_return all;
+}
+
+Task<> WriteBarrier::compare(InodeId file, ChunkHandle handle, Contents contents) {
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  const Inode* inode = state_.names().inode(file);
+  if (!chunk || inode == nullptr) co_return;
+  const std::uint64_t size = inode->size;
+  if (contents.length > 0 && chunk->index * state_.chunk_size() + contents.length > size) {
+    PROBE("a file had grown when it was about to be removed");
+    const SetSizeOp growth = co_await syncer_.sync(file, kChunksMax - 1);
+    // Otherwise only some members had those bytes, so they were never acknowledged.
+    if (growth.size > size) {
+      (void)co_await journal_.commit(growth);
+      co_await fail(Code::conflict, "file {} has grown", file);
+    }
+  }
+  if (contents.overwritten && !MUTANT("removal_ignores_overwrite")) {
+    PROBE("a file had been overwritten when it was about to be removed");
+    co_await fail(Code::conflict, "file {} has an overwrite that its primary has yet to report", file);
+  }
+}
+
+}  // namespace gfs::master
