@@ -24,7 +24,7 @@ using bus::Stamp;
 
 inline constexpr Duration kCacheTime = 60s;
 
-// Equal versions mean equal content. The ctime alone is not enough before log level 6.
+// Changes with every reported write. The ctime alone is not enough before log level 6.
 struct ContentVersion {
   std::int64_t ctime_ns = 0, mtime_ms = 0;
   std::uint64_t size = 0;
@@ -32,6 +32,13 @@ struct ContentVersion {
   static ContentVersion of(const InodeRecord& record) {
     return {record.ctime_ns, record.attributes.mtime_ms, record.size};
   }
+};
+
+// Equal versions mean equal content, because a claim changes the revision before any write that is never reported.
+struct PagesVersion {
+  ContentVersion reported;
+  std::uint32_t revision = 0;  // 0 below log level 8
+  bool operator==(const PagesVersion&) const = default;
 };
 
 struct Node {
@@ -45,7 +52,7 @@ struct Node {
   std::uint64_t lookups = 0;
   std::uint32_t users = 0;                  // open files; the node is not evicted while it has any
   std::vector<Names::iterator> names;       // the latest one last
-  std::optional<ContentVersion> pages;      // that the kernel has cached
+  std::optional<PagesVersion> pages;        // that the kernel has cached
   std::uint64_t kernel_size = 0;            // an upper bound of the size that the kernel has (padding_guard.h)
   std::uint64_t kernel_floor = UINT64_MAX;  // a lower bound of it, once the kernel has a size
   bool padded = false;                      // the kernel may have cached the page with the end of the file

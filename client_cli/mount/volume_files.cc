@@ -147,7 +147,8 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   if (names.empty()) co_await parts.check_names(node, names, 0, thread);  // this needs no answer from the master
   bus::MountLook ask{.inode = found->record.inode, .names = names};
   ask.wants = bus::MountLook::kGaps | bus::MountLook::kLayout;
-  if (found->pages) ask.known_ctime_ns = found->pages->ctime_ns;
+  if (!MUTANT("mount_ignores_revision")) ask.wants |= bus::MountLook::kWriteState;
+  if (found->pages) ask.known_ctime_ns = found->pages->reported.ctime_ns;
   const ContentVersion shown = ContentVersion::of(found->record);
   Result<bus::MountLook::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
   if (!reply) co_await fail(as_stale(std::move(reply).error()));
@@ -161,14 +162,20 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   // Samba reopens an O_PATH descriptor through /proc, which reaches an input that a worker has just removed.
   if (writes && found->watched && reply->record.links == 0 && !has_writer(in_use))
     co_await fail(Code::stale_version, "the file was removed");
-  if (!in_use && found->pages != ContentVersion::of(reply->record)) found->padded = false;  // the open drops all pages
+  // Another client's claim covers any number of writes, so the file has no version until that claim ends.
+  const bool is_between_versions =
+      reply->writes.rewritten && reply->writes.quiet_ms < bus::ClaimFile::kLastsMs && !has_writer(in_use);
+  if (is_between_versions) found->pages.reset();
+  if (!in_use && found->pages != PagesVersion{ContentVersion::of(reply->record), reply->writes.revision})
+    found->padded = false;  // the open drops all pages
   co_await parts.kernel.prepare_open(found, std::max(reply->record.size, in_use ? in_use->file.size() : 0), thread);
   const HandleId id = ++parts.last_handle;
   OpenFiles::Shared& shared = *parts.files.open(id, *found, writes).shared;
   shared.file.view().adopt(*reply);
-  const ContentVersion version = ContentVersion::of(found->record);
+  const PagesVersion version{ContentVersion::of(found->record), reply->writes.revision};
   // The event about a change may still be on its way. The kernel's attributes may be older than the record, too.
-  if (version != shown || found->pages != version || shared.needs_measuring()) parts.kernel.invalidate_attributes(node);
+  if (version.reported != shown || found->pages != version || shared.needs_measuring())
+    parts.kernel.invalidate_attributes(node);
   if (found->record.links == 0 || !parts.nodes.is_fresh(*found)) parts.files.keep_if_removed(shared);
   shared.has_pages = true;
   const Opened opened{id, std::exchange(found->pages, version) == version};

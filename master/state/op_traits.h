@@ -62,6 +62,8 @@ inline constexpr std::uint32_t kLevelOfPadding = 8;
 inline constexpr std::uint32_t kLevelOfNotedCuts = 8;
 // A file that `--remove` or expiry has put into the trash accepts no writes.
 inline constexpr std::uint32_t kLevelOfBarredFiles = 9;
+// A claim on existing bytes is a change of its file, unless its writer ends it.
+inline constexpr std::uint32_t kLevelOfClaimedChanges = 9;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -402,11 +402,15 @@ Task<OpenFile::Forced> OpenFile::force() {
 
 Task<> OpenFile::save(std::uint64_t from, bool closing) {
   struct Unless {  // it is reported, the next report has to say it
-    std::uint64_t& written_from;
+    OpenFile& file;
     std::uint64_t from;
-    ~Unless() { written_from = std::min(written_from, from); }
+    ~Unless() {
+      file.written_from_ = std::min(file.written_from_, from);
+      --file.saves_;
+    }
   };
-  Unless unreported{written_from_, from};
+  ++saves_;
+  Unless unreported{*this, from};
   const Forced forced = co_await force();
   if (Result<> claimed = co_await claim_.check().outcome(); !claimed)
     co_await fail(after_effects(std::move(claimed).error(), kWritten));

@@ -171,7 +171,10 @@ class OpenFile final : public File {
   bool offered_ = false;
   bool claims_ = purpose_ == For::writing || purpose_ == For::writing_new;
   bool must_complete_ = false;  // the master may take the file for incomplete, although nothing was written
-  WriteClaim claim_{context_, info_};
+  std::uint32_t saves_ = 0;     // that are running
+  WriteClaim claim_{context_, info_, [this] {
+                      return written_from_ == bus::SetSize::kNowhere && saves_ == 0 && unsynced_.chunks() == 0;
+                    }};
   Semaphore held_turn_{1};
   Pace reading_;
   Pace writing_;

@@ -16,13 +16,17 @@ Task<> send_claim(Context* context, bus::ClaimFile ask, std::string path) {
 
 }  // namespace
 
-WriteClaim::WriteClaim(Context& context, const bus::FileInfo& file)
-    : WriteClaim(context.executor, [this, &context, inode = file.inode, path = file.path](bus::ClaimFile ask) {
-        if (writer_ == 0) writer_ = context.random.next() | 1;
-        ask.inode = inode;
-        ask.writer = writer_;
-        return send_claim(&context, ask, path);
-      }) {}
+WriteClaim::WriteClaim(Context& context, const bus::FileInfo& file, IsReported is_reported)
+    : WriteClaim(
+          context.executor,
+          [this, &context, inode = file.inode, path = file.path](bus::ClaimFile ask) {
+            if (writer_ == 0) writer_ = context.random.next() | 1;
+            ask.inode = inode;
+            // A late request to end this claim must not end the next one.
+            ask.writer = ask.closing ? std::exchange(writer_, 0) : writer_;
+            return send_claim(&context, ask, path);
+          },
+          std::move(is_reported)) {}
 
 Task<> WriteClaim::open() {
   if (executor_.now() >= renew_at_) co_await claim({.opening = true});
@@ -45,14 +49,20 @@ Task<> WriteClaim::check() {
 
 Task<> WriteClaim::release() {
   if (!held_) co_return;
+  const bool must_lapse = covers_bytes_ && !is_reported_();
   note_completing();
-  co_await send_({.closing = true});
+  if (!must_lapse) co_await send_({.closing = true});
 }
 
 void WriteClaim::note_completing() {
   renewals_.cancel();
-  held_ = kept_ = false;
+  held_ = kept_ = covers_bytes_ = false;
   renew_at_ = {};
+  ++ends_;
+}
+
+void WriteClaim::note_revoked() {
+  from_ = kNoBytes;
   ++ends_;
 }
 
@@ -62,12 +72,17 @@ Task<> WriteClaim::claim(bus::ClaimFile ask) {
     const std::uint64_t ends = ends_;
     asked = executor_.now();
     held_ = true;
+    covers_bytes_ = covers_bytes_ || ask.from != kNoBytes;
     ask.opening = ask.opening || (kept_ && renew_at_ != Instant() && asked >= renew_at_ + 2 * kRenewClaim);
     co_await send_(ask);
     valid = ends == ends_ && executor_.now() < asked + kRenewClaim;
   }
   from_ = ask.from;
   renew_at_ = asked + kRenewClaim;
+  if (!covers_bytes_) co_return;
+  idle_.emplace(executor_, renew_at_ + kRenewClaim, [this] {
+    if (covers_bytes_ && !kept_ && is_reported_()) releases_.spawn(release());
+  });
 }
 
 Task<> WriteClaim::renew() {

@@ -29,8 +29,8 @@ Task<> Reconciler::round() {
   // A name that looks removed may have been renamed.
   co_await renames_.apply();
   co_await removals_.flush();
-  const auto claim = [this](const std::string& name) { transfers_.recall(name); };
-  co_await copiers_.small.copy_batch(claim);
+  const auto recall = [this](const std::string& name) { transfers_.recall(name); };
+  co_await copiers_.small.copy_batch(recall);
   if (context_.backlog.is_idle()) (void)co_await copiers_.staging.clean_up().outcome();
 }
 
@@ -184,6 +184,7 @@ Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work
     if (now) source.size = now->size;
   }
   const bool looks_equal = there && transfer::same_content(source, *there);
+  if (looks_equal && context_.has_other_order(source, *there)) work.doubt = Doubt::all;
   if (looks_equal && source.has_xattrs && co_await context_.lacks_description(source, *there)) work.doubt = Doubt::all;
   const bool was_closed =
       !source.log && !source.incomplete && ((there && there->incomplete) || copiers_.open_copies.has(work.name));
@@ -215,7 +216,7 @@ Task<bool> Reconciler::leave_to_database(const Pair& pair, Work work) {
   const Pair database = co_await look_up(*main);
   if (database.source && database.source->is_plain_file() && !database.source->log) {
     const bool is_equal = source && there && transfer::same_content(*source, *there) && work.doubt == Doubt::none &&
-                          !source->incomplete && !there->incomplete;
+                          !source->incomplete && !there->incomplete && !context_.has_other_order(*source, *there);
     if (is_equal || (!there && !is_copied_companion(work.name))) co_return true;
     Work whole = work.derive(*main);
     whole.has_companion = true;

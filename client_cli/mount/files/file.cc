@@ -26,7 +26,8 @@ File::File(Services& services, Node& node)
       share_(services.budget),
       chunks_(services, view_, [this](const Result<>& written) { note_result(written); }),
       appends_(services, view_, [this](const Result<>& appended) { note_result(appended); }),
-      claim_(services.connection.executor(), std::bind_front(&File::send_claim, this)) {}
+      claim_(services.connection.executor(), std::bind_front(&File::send_claim, this),
+             [this] { return clean() && failures_ == 0; }) {}
 
 std::uint64_t File::size() const {
   return std::max({view_.size(), dirty_.end(), chunks_.sent_end(), appends_.end(), wal_index_.size(),

@@ -217,6 +217,7 @@ void OpenFiles::note_lock_request(Shared& index, const LockRequest& request) {
 // Nothing is lost with a token that protects no lock and no unsent data.
 void OpenFiles::note_locks_lost() {
   for (const auto& [inode, shared] : std::map(files_)) {
+    shared->file.claim().note_revoked();
     if (!shared->locks.granted()) continue;
     const bool in_use = !shared->locks.held().empty() || !shared->file.clean();
     shared->locks.note_lost();

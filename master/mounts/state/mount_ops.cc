@@ -7,6 +7,7 @@
 #include "master/mounts/state/mount_batch.h"
 #include "master/state/event_builder.h"
 #include "master/state/state_update.h"
+#include "master/versions/state/version_ops.h"
 
 namespace gfs::master {
 
@@ -23,6 +24,11 @@ std::vector<InodeId> fenced_files(const MasterState& state, const ReleaseLocksOp
   std::vector<InodeId> files = files_to_fence(state, op.mount);
   std::erase_if(files, [&op](InodeId file) { return std::ranges::binary_search(op.remaining, file); });
   return files;
+}
+
+void end_session(StateUpdate& update, std::uint64_t mount) {
+  revoke_claims(update, mount);
+  update.tables.mounts.close(mount);
 }
 
 }  // namespace
@@ -58,7 +64,7 @@ Decision apply_op(StateUpdate& update, const CloseMountOp& op) {
   const MountSession* session = update.tables.mounts.find(op.mount);
   if (session == nullptr) return no_session(op.mount);
   if (session->revoked) return refusal(Code::conflict, fmt::format("mount {:016x} is being fenced", op.mount));
-  update.tables.mounts.close(op.mount);
+  end_session(update, op.mount);
   return {};
 }
 
@@ -105,7 +111,9 @@ Decision apply_op(StateUpdate& update, const MountBatchOp& op) {
 Decision apply_op(StateUpdate& update, const RevokeLocksOp& op) {
   const MountSession* session = update.tables.mounts.find(op.mount);
   if (session == nullptr) return no_session(op.mount);
-  if (!session->revoked) update.tables.mounts.revoke(op.mount);
+  if (session->revoked) return {};
+  update.tables.mounts.revoke(op.mount);
+  revoke_claims(update, op.mount);
   return {};
 }
 
@@ -120,7 +128,7 @@ Decision apply_op(StateUpdate& update, const ReleaseLocksOp& op) {
     update.drop_description(file);
   }
   update.tables.mounts.release(op.mount, op.remaining);
-  if (op.close && op.remaining.empty()) update.tables.mounts.close(op.mount);
+  if (op.close && op.remaining.empty()) end_session(update, op.mount);
   return {};
 }
 

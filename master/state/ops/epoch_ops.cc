@@ -3,6 +3,7 @@
 #include "master/state/epoch.h"
 #include "master/state/event_builder.h"
 #include "master/state/state_update.h"
+#include "master/versions/state/version_ops.h"
 
 namespace gfs::master {
 
@@ -56,6 +57,7 @@ Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   update.abandon_copy();
   // Their batch numbers and locks are out of date.
   update.tables.mounts = {};
+  revoke_restored_claims(update);
   update.tables.losses = {};
   // The chunks may have changed further. ReplicaSearch repeats the truncations that they record.
   update.tables.cuts = {};

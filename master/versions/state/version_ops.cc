@@ -1,11 +1,31 @@
 #include "master/versions/state/version_ops.h"
 
 #include "base/mutant.h"
+#include "base/probe.h"
 #include "master/namespace/hard_links.h"
 #include "master/namespace/removal.h"
+#include "master/state/ops/epoch_ops.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {
+
+namespace {
+
+// The writer may have overwritten bytes that neither it nor a primary has reported. The file keeps its order and its age,
+// because the claim has set them, and no later write is known.
+void log_claimed_change(StateUpdate& update, WriteClaims::Key claim) {
+  const InodeId file = claim.first;
+  if (!update.tables.claims.revoke_overwrites(claim) || MUTANT("claim_ends_silently")) return;
+  if (!update.state.check_changeable_file(file) || update.names.is_unfinished(file)) return;
+  if (update.names.inode(file)->size == 0) return;
+  PROBE("a claim that its writer did not end has changed a file");
+  update.names.change(file)->touch(update.shown);
+  update.drop_description(file);
+  update.note_content(file, StateUpdate::Content::rewritten);
+  update.events.changed(file, "changed");
+}
+
+}  // namespace
 
 // Nobody closes a log, so only a claim shows that one is being written.
 bus::WriteState write_state(const MasterState& state, InodeId file, WallMs now) {
@@ -38,17 +58,41 @@ Decision apply_op(StateUpdate& update, const ClaimFileOp& op) {
   if (!update.tables.claims.hold(ask.inode, ask.writer, update.now))
     return refusal(Code::too_large, fmt::format("{} files are being written, which is the limit", WriteClaims::kMax));
   update.arrivals().note_claims_changed(ask.inode);
-  if (ask.from < update.names.inode(ask.inode)->size && !MUTANT("claim_keeps_revision")) {
+  const bool covers_bytes = ask.from < update.names.inode(ask.inode)->size;
+  // A claim from the start also covers the bytes that an empty file gets while it lasts.
+  if ((covers_bytes || ask.from == 0) && update.tables.level >= kLevelOfClaimedChanges)
+    update.tables.claims.permit_overwrites({ask.inode, ask.writer});
+  if (covers_bytes && !MUTANT("claim_keeps_revision")) {
     update.begin_writing(ask.inode);
     update.note_content(ask.inode, StateUpdate::Content::rewritten);
   }
   return {};
 }
 
+void revoke_claims(StateUpdate& update, std::uint64_t mount) {
+  std::uint32_t left = LapseClaimsOp().limit;  // this bounds the events of the entry; further claims lapse
+  for (const WriteClaims::Key& claim : update.tables.claims.overwriting()) {
+    if (claim.second != mount) continue;
+    log_claimed_change(update, claim);
+    if (--left == 0) return;
+  }
+}
+
+void revoke_restored_claims(StateUpdate& update) {
+  std::set<InodeId> outdated;
+  for (const WriteClaims::Key& claim : update.tables.claims.overwriting()) {
+    (void)update.tables.claims.revoke_overwrites(claim);
+    // Its writer was about to move it out of its pack, to a chunk that the backup does not know.
+    if (update.state.check_file(claim.first) && update.chunks.part(claim.first)) outdated.insert(claim.first);
+  }
+  for (const InodeId file : outdated) (void)apply_op(update, DoubtFileOp{file});
+}
+
 Decision apply_op(StateUpdate& update, const LapseClaimsOp& op) {
   for (std::uint32_t left = op.limit; left > 0; --left) {
     const std::optional<WriteClaims::Key> claim = update.tables.claims.first_lapsed(update.now);
     if (!claim) break;
+    log_claimed_change(update, *claim);
     update.end_claim(claim->first, claim->second);
   }
   return {};

@@ -1,4 +1,5 @@
-// Ops for the writers and readers of whole versions (op_traits.h), and the rule for "being written".
+// Ops for the writers and readers of whole versions (op_traits.h), and the rules for "being written" and for
+// claims that their writers do not end.
 #pragma once
 
 #include "bus/messages/client/inode.h"
@@ -16,10 +17,15 @@ struct ClaimFileOp {
 };
 Decision apply_op(StateUpdate& update, const ClaimFileOp& op);
 
-// Ends at most `limit` claims whose time is over.
+// Logs a change of each file that the mount may have overwritten. It needs new claims before it overwrites them again.
+void revoke_claims(StateUpdate& update, std::uint64_t mount);
+// Does the same for all claims of a restored state, whose changes RestoredOverwrites logs as those of the lost log.
+void revoke_restored_claims(StateUpdate& update);
+
+// Ends at most `limit` claims that have expired.
 struct LapseClaimsOp {
   static constexpr OpTraits traits{"lapse_claims", kLevelOfVersions};
-  std::uint32_t limit = 4096;
+  std::uint32_t limit = 1024;
   GFS_FIELDS(limit);
 };
 Decision apply_op(StateUpdate& update, const LapseClaimsOp& op);

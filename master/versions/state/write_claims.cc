@@ -9,8 +9,16 @@
 
 namespace gfs::master {
 
+namespace {
+
+constexpr std::uint8_t kClaimRewrites = 1, kClaimMayOverwrite = 2;
+
+}  // namespace
+
 bool WriteClaims::hold(InodeId file, std::uint64_t writer, WallMs now) {
-  const Claim claim{since(file).value_or(now), now + bus::ClaimFile::kLastsMs, rewrites(file)};
+  const auto earlier = claims_.find({file, writer});
+  const Claim claim{since(file).value_or(now), now + bus::ClaimFile::kLastsMs, rewrites(file),
+                    earlier != claims_.end() && earlier->second.may_overwrite};
   if (!release(file, writer) && claims_.size() >= kMax) return false;
   claims_[{file, writer}] = claim;
   by_end_.insert({claim.until, {file, writer}});
@@ -54,6 +62,19 @@ std::optional<WriteClaims::Key> WriteClaims::first_lapsed(WallMs now) const {
   return by_end_.begin()->second;
 }
 
+bool WriteClaims::revoke_overwrites(Key key) {
+  const auto found = claims_.find(key);
+  return found != claims_.end() && std::exchange(found->second.may_overwrite, false);
+}
+
+std::vector<WriteClaims::Key> WriteClaims::overwriting() const {
+  std::vector<Key> keys;
+  for (const auto& [key, claim] : claims_) {
+    if (claim.may_overwrite) keys.push_back(key);
+  }
+  return keys;
+}
+
 std::vector<std::string> WriteClaims::freeze() const {
   constexpr std::size_t kClaimsPiece = 16 << 10;
   std::vector<std::string> pieces;
@@ -63,7 +84,8 @@ std::vector<std::string> WriteClaims::freeze() const {
     put(pieces.back(), key.second);
     put(pieces.back(), static_cast<std::uint64_t>(claim.since));
     put(pieces.back(), static_cast<std::uint64_t>(claim.until));
-    put(pieces.back(), static_cast<std::uint8_t>(claim.rewrites));
+    put(pieces.back(), static_cast<std::uint8_t>((claim.rewrites ? kClaimRewrites : 0) |
+                                                 (claim.may_overwrite ? kClaimMayOverwrite : 0)));
   }
   return pieces;
 }
@@ -71,7 +93,9 @@ std::vector<std::string> WriteClaims::freeze() const {
 Result<> WriteClaims::load(std::string_view piece) {
   for (ByteReader reader(piece); !reader.done();) {
     const Key key{InodeId{reader.u64()}, reader.u64()};
-    const Claim claim{static_cast<WallMs>(reader.u64()), static_cast<WallMs>(reader.u64()), reader.u8() != 0};
+    const auto since = static_cast<WallMs>(reader.u64()), until = static_cast<WallMs>(reader.u64());
+    const std::uint8_t flags = reader.u8();
+    const Claim claim{since, until, (flags & kClaimRewrites) != 0, (flags & kClaimMayOverwrite) != 0};
     if (reader.failed() || claim.since < 0 || !claims_.emplace(key, claim).second)
       return fail(Code::malformed, "a claim on file {} is damaged", key.first);
     by_end_.insert({claim.until, key});
@@ -82,7 +106,8 @@ Result<> WriteClaims::load(std::string_view piece) {
 std::string WriteClaims::dump() const {
   std::string text;
   for (const auto& [key, claim] : claims_)
-    text += fmt::format("claim {} {:x} {} {} {}\n", key.first, key.second, claim.since, claim.until, claim.rewrites);
+    text += fmt::format("claim {} {:x} {} {} {}{}\n", key.first, key.second, claim.since, claim.until, claim.rewrites,
+                        claim.may_overwrite ? " overwrites" : "");
   return text;
 }
 

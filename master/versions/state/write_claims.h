@@ -36,7 +36,14 @@ class WriteClaims {
   using Key = std::pair<InodeId, std::uint64_t>;
   std::optional<Key> first_lapsed(WallMs now) const;
 
-  // Rows of {inode u64, writer u64, since u64, until u64, rewrites u8}.
+  // The writer of this claim may overwrite bytes from now on, without another request to the master.
+  void permit_overwrites(Key key) { claims_.at(key).may_overwrite = true; }
+  // Returns whether the writer had that permission.
+  bool revoke_overwrites(Key key);
+  // The claims that have that permission.
+  std::vector<Key> overwriting() const;
+
+  // Rows of {inode u64, writer u64, since u64, until u64, flags u8}.
   std::vector<std::string> freeze() const;
   Result<> load(std::string_view piece);
   std::string dump() const;
@@ -44,7 +51,8 @@ class WriteClaims {
  private:
   struct Claim {
     WallMs since = 0, until = 0;
-    bool rewrites = false;
+    bool rewrites = false;       // the same in all claims on a file
+    bool may_overwrite = false;  // from kLevelOfClaimedChanges on
   };
 
   std::map<Key, Claim> claims_;

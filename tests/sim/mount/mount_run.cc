@@ -7,6 +7,7 @@
 #include "tests/sim/mount/mount_faults.h"
 #include "tests/sim/mount/users/common_tree.h"
 #include "tests/sim/mount/users/counters.h"
+#include "tests/sim/mount/users/dead_writer.h"
 #include "tests/sim/mount/users/documents.h"
 #include "tests/sim/mount/users/private_tree.h"
 #include "tests/sim/mount/users/removed_files.h"
@@ -38,8 +39,8 @@ Plan plan_with_mounts(Plan plan) {
   plan.deadline = std::max<Duration>(plan.deadline, 4s);
   if (random.chance(0.2)) plan.events_kept = plan.checkpoint_after = 4 << 10;
   if (!plan.procedures.empty()) return plan;
-  for (const char* user :
-       {"tree", "log", "counters", "documents", "common", "races", "snapshots", "removed", "truncations"}) {
+  for (const char* user : {"tree", "log", "counters", "documents", "common", "races", "snapshots", "removed",
+                           "truncations", "dead_writer"}) {
     if (random.chance(0.55)) plan.procedures.insert(user);
   }
   return plan;
@@ -71,7 +72,7 @@ class MountScenario {
   // Faults make the ordinary client fail, so its errors are ignored.
   Task<> repeat(Duration pause, std::function<Task<>()> round);
   // Runs a step of the calm phase, which must succeed soon.
-  Task<> step(std::string checker, std::string what, Task<> work);
+  Task<> step(std::string checker, std::string what, Task<> work, Duration time = 3min);
   Task<> stop_users();
   Task<> check_caches();
   Task<> check_files();
@@ -102,6 +103,7 @@ Task<> MountScenario::run() {
   co_await scene.world.sleep(allow_for(scene.plan, kTimeToInvalidate, 10));
   co_await step("caches", "reading the caches", check_caches());
   co_await step("posix", "reading the files", check_files());
+  if (runs("dead_writer")) co_await step("claims", "losing a writer", check_dead_writer(scene, mounts_, faults_), 9min);
   co_await step("leaks", "unmounting", unmount());
   // This can take ten minutes.
   if (random_.chance(0.04)) co_await removed_.check_deleted();
@@ -171,8 +173,8 @@ Task<> MountScenario::repeat(Duration pause, std::function<Task<>()> round) {
   }
 }
 
-Task<> MountScenario::step(std::string checker, std::string what, Task<> work) {
-  const Instant limit = scene.world.now() + allow_for(scene.plan, 3min, 2000);
+Task<> MountScenario::step(std::string checker, std::string what, Task<> work, Duration time) {
+  const Instant limit = scene.world.now() + allow_for(scene.plan, time, 2000);
   Result<> done = co_await with_deadline(scene.world, limit, what, std::move(work)).outcome();
   if (!done) scene.found(checker, fmt::format("{}: {}", what, done.error().text()));
   co_await std::move(done);
@@ -211,7 +213,7 @@ Task<> MountScenario::check_files() {
 Task<> MountScenario::unmount() {
   co_await faults_.evict_dead();
   for (std::unique_ptr<MountProcess>& process : mounts_) {
-    co_await process->unmount();
+    if (process) co_await process->unmount();
     process.reset();
   }
   const bus::ListMounts::Reply sessions = co_await scene.ask_master(bus::ListMounts{});

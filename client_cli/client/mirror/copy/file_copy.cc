@@ -132,8 +132,8 @@ Task<bool> FileCopy::update_in_place(const Work& work, ClusterFile& source, cons
   Entry wanted = entry_of(work.name, source.info());
   wanted.size = source.size();
   wanted.attributes = context_.target.storable(wanted);
-  const bool is_equal =
-      work.doubt == Doubt::none && transfer::same_content(wanted, there) && (wanted.incomplete || !there.incomplete);
+  const bool is_equal = work.doubt == Doubt::none && transfer::same_content(wanted, there) &&
+                        (wanted.incomplete || !there.incomplete) && !context_.has_other_order(wanted, there);
   if (wanted.has_xattrs && co_await context_.lacks_description(wanted, there)) co_return false;
   if (!is_equal) {
     const bool may_extend = there.incomplete && !there.log;

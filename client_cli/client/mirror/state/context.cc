@@ -72,7 +72,7 @@ Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there, std:
   const WallMs order = wanted.attributes.written_ms;
   const bool lacks_order = there && order != 0 && (wanted.size_limited || there->size_limited) &&
                            (target.has_chunks() ? there->written_ms > order : there->written_ms != order);
-  if (was_closed || lacks_order ||
+  if (was_closed || lacks_order || (there && has_other_order(wanted, *there)) ||
       !transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes()))
     co_await target.set_attributes(std::move(wanted));
 }

@@ -59,6 +59,13 @@ struct Context {
   // An object's description is added only from `description`, which is Staged::description. The description in `wanted`
   // may be of newer content, so it can only confirm the one that the copy has.
   Task<> copy_xattrs(transfer::Xattrs wanted, std::string name, std::string description = {}) const;
+  // Whether the copy records another write than the last one of its source. A restore makes orders incomparable, and a
+  // cluster stores none from the future.
+  bool has_other_order(const Entry& wanted, const Entry& there) const {
+    const WallMs order = target.storable(wanted).written_ms;
+    return order != 0 && there.written_ms != 0 && there.written_ms != order && order <= executor.wall_now() &&
+           !marker_file.marker.restored;
+  }
   // Whether the source is an object, and its copy has no description or a different one.
   Task<bool> lacks_description(Entry wanted, Entry there) const;
 
