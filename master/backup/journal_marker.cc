@@ -29,7 +29,7 @@ void JournalMarker::note_boundary(const bus::Event& event) {
   const std::vector<std::string> names = companions_of(*main);
   const auto companion = static_cast<std::uint32_t>(std::ranges::find(names, event.path) - names.begin());
   Mark mark{*database, companion};
-  (event.kind == "file.created" ? mark.began : mark.ended) = stamp_of_entry(event.epoch, event.index);
+  (event.kind == "file.created" ? mark.began : mark.ended) = bus::stamp_of(event.epoch, event.index);
   add(mark);
 }
 

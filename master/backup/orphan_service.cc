@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "bus/messages/cluster/garbage_collection.h"
 #include "master/backup/for_admins.h"
@@ -72,6 +73,7 @@ Task<bus::DropOrphans::Reply> OrphanService::drop(bus::DropOrphans ask, bus::Cal
   bus::DropOrphans::Reply reply;
   reply.kept = static_cast<std::uint32_t>(ask.orphans.size() - order.items.size());
   if (order.items.empty()) co_return reply;
+  for (const auto& item : order.items) CHECK(!state_.chunks().has(item.handle), "no file has a chunk that is dropped");
   const bus::CollectChunks::Reply done = co_await endpoint_->call(std::move(server), std::move(order));
   for (const bus::CollectChunks::Done one : done.done) {
     using Done = bus::CollectChunks::Done;

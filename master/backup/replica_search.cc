@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -53,9 +54,9 @@ Task<> ReplicaSearch::run() {
     if (!restores_.awaits_search() || !enough || (!searched && ++failures < kSearchAttemptsMax)) continue;
     if (!co_await journals_.set_aside().outcome()) continue;
     if (!co_await adopt_copies().outcome() || !co_await repeat_truncations().outcome()) continue;
-    if (!co_await objects_.drop_outdated(truncated_).outcome()) continue;
-    if (!co_await overwrites_.log_changes(truncated_).outcome()) continue;
-    truncated_.clear();
+    if (!co_await objects_.drop_outdated(change_stamps_).outcome()) continue;
+    if (!co_await overwrites_.log_changes(change_stamps_).outcome()) continue;
+    change_stamps_.clear();
     has_settled_ = true;
     restores_.note_searched();
   }
@@ -124,7 +125,8 @@ Task<> ReplicaSearch::read_origins(ServerId server) {
     for (const bus::ReadOrigins::Copy& copy : reply.copies) {
       if (state_.chunks().at(copy.inode, copy.index).value != 0) copies_[{copy.inode, copy.index}].push_back(copy);
     }
-    for (const auto& [handle, ctime_ns] : reply.truncated) truncated_[handle] = std::max(truncated_[handle], ctime_ns);
+    for (const auto& [handle, ctime_ns] : reply.truncated)
+      change_stamps_[handle] = std::max(change_stamps_[handle], ctime_ns);
   }
 }
 
@@ -147,7 +149,7 @@ void ReplicaSearch::compare(const bus::ReportChunks& page) {
 }
 
 void ReplicaSearch::note_late_copies(ServerId server) {
-  truncated_.clear();
+  change_stamps_.clear();
   for (const auto& [place, copies] : std::exchange(copies_, {})) {
     const ChunkHandle known = state_.chunks().at(place.first, place.second);
     // The restore itself may have given the known chunk a version of this epoch.
@@ -188,6 +190,7 @@ Task<> ReplicaSearch::adopt_copies() {
       const Held* held = servers_.held(id, op.handle);
       if (held != nullptr && held->version == op.held) op.members.push_back(id);
     }
+    CHECK(op.handle > op.from && !op.members.empty(), "a chunk is replaced only by a later copy that a server holds");
     log::info("chunk_adopted", {{"chunk", op.handle}, {"from", op.from}, {"file", op.inode}});
     PROBE("a restored master gave a file the copy of its chunk");
     ops.push_back(std::move(op));
@@ -206,7 +209,7 @@ Task<> ReplicaSearch::adopt_copies() {
 // Every change raises the ctime, so a file whose ctime is not above the recorded one lacks the truncation.
 Task<> ReplicaSearch::repeat_truncations() {
   std::vector<std::tuple<std::uint32_t, ChunkHandle, std::uint64_t>> due;  // index, chunk, length
-  for (const auto& [handle, ctime_ns] : truncated_) {
+  for (const auto& [handle, ctime_ns] : change_stamps_) {
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     const Inode* file = chunk ? state_.names().inode(chunk->inode) : nullptr;
     if (file == nullptr || file->ctime_ns > ctime_ns) continue;
@@ -233,7 +236,7 @@ Task<> ReplicaSearch::repeat_truncation(ChunkHandle handle, std::uint64_t length
   for (bool last = false; !last;) {
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     if (!chunk) co_return;
-    if (chunk->pinned != 0) (void)co_await journal_.commit(ClaimChunkOp{chunk->inode, chunk->index});
+    if (chunk->pinned != 0) (void)co_await journal_.commit(OwnChunkOp{chunk->inode, chunk->index});
     TruncateOp op;
     op.inode = chunk->inode;
     for (const ChunkHandle one : state_.chunks().range(chunk->inode, chunk->index, kChunksMax)) {
@@ -253,6 +256,8 @@ Task<> ReplicaSearch::repeat_truncation(ChunkHandle handle, std::uint64_t length
       op.size = state_.chunks().find(op.ended.front().handle)->index * state_.chunk_size();
       op.partly = true;
     }
+    CHECK(op.size > chunk->index * state_.chunk_size(), "a repeated truncation keeps the chunk that has recorded it");
+    CHECK(op.ended.size() <= kDroppedAtOnce, "one entry drops a bounded number of chunks");
     (void)co_await journal_.commit(std::move(op));
   }
 }

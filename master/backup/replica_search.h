@@ -79,7 +79,7 @@ class ReplicaSearch {
   bool has_settled_ = false;  // this leader has ended the search, perhaps without some servers
   std::set<InodeId> doubted_;
   std::map<std::pair<InodeId, std::uint32_t>, std::vector<bus::ReadOrigins::Copy>> copies_;  // by file and index
-  std::map<ChunkHandle, std::int64_t> truncated_;  // the ctime of the file before that
+  std::map<ChunkHandle, std::int64_t> change_stamps_;  // the ctime of the file before a truncation or an overwrite
 };
 
 }  // namespace gfs::master

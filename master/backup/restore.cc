@@ -241,6 +241,7 @@ Task<> clear_unfinished(Disk& disk) {
 
 Task<Identity> restore(Disk& disk, CheckpointStore& checkpoints, LogStore& log, const Backup& backup,
                        std::uint64_t epoch) {
+  if (co_await kIdentityFile.exists(disk)) co_await fail(Code::refused, "the directory already belongs to a master");
   std::shared_ptr<File> marker = co_await disk.open(kMarker, Disk::Mode::write);
   marker.reset();
   co_await disk.sync_directory("");

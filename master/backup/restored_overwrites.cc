@@ -1,5 +1,6 @@
 #include "master/backup/restored_overwrites.h"
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/probe.h"
 #include "master/expiry/state/write_order.h"
@@ -9,7 +10,8 @@
 namespace gfs::master {
 
 Task<> commit_lost_write(const MasterState& state, Journal& journal, SetSizeOp op) {
-  op.overtaken_at_ns = SetSizeOp::kAlwaysOvertaken;
+  CHECK(!op.complete && !op.writing && op.writer == 0, "a write of the lost log has no writer");
+  op.evidence = WriteEvidence::lost_log();
   (void)co_await journal.commit(op);
   if (!state.check_file(op.inode)) co_return;
   each_covering(state.names(), state.directory_groups(), op.inode, [&](const DirectoryGroup& group, InodeId name) {

@@ -1,5 +1,6 @@
 #include "master/backup/stale_journals.h"
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -21,7 +22,7 @@ void StaleJournals::note(const bus::MarkJournals::Mark& mark) {
   const RestorePoint::Cut& cut = state_.restored().cut();
   if (found->second > inodes_of(state_.epoch()) || file.chunks == 0) return;
   const bool has_ended =
-      mark.ended > stamp_of_entry(cut.epoch, cut.index) && mark.ended < stamp_of_entry(state_.epoch(), 0);
+      mark.ended > bus::stamp_of(cut.epoch, cut.index) && mark.ended < bus::stamp_of(state_.epoch(), 0);
   const bool is_superseded = state_.chunks().part(found->second) && mark.applied_ns > file.ctime_ns;
   if (has_ended || is_superseded) stale_.insert(found->second);
 }
@@ -32,7 +33,7 @@ Task<> StaleJournals::report_lost() {
   for (; !latest_.empty(); latest_.erase(latest_.begin())) {
     const auto [key, mark] = *latest_.begin();
     const bool is_lost =
-        mark.began > stamp_of_entry(cut.epoch, cut.index) && mark.began < stamp_of_entry(state_.epoch(), 0);
+        mark.began > bus::stamp_of(cut.epoch, cut.index) && mark.began < bus::stamp_of(state_.epoch(), 0);
     if (!is_lost || mark.ended >= mark.began || !state_.check_file(key.first) || state_.chunks().part(key.first))
       continue;
     log::error("journal_lost", {{"database", state_.names().name_of(key.first)},
@@ -54,6 +55,8 @@ Task<> StaleJournals::set_aside() {
       const std::string suffix = fmt::format(".stale-{}", number);
       op.target = path.substr(0, std::min(path.rfind('/') + 1 + kComponentMax, kPathMax) - suffix.size()) + suffix;
     }
+    CHECK(file <= inodes_of(state_.epoch()), "a journal that was created after the restore is never stale");
+    CHECK(!op.replace && op.target != path, "a stale journal gets a free name");
     (void)co_await journal_.commit(op);
     PROBE("a restored master set a stale journal aside");
     log::warn("journal_set_aside", {{"path", path}, {"as", op.target}, {"why", "its database is newer"}});

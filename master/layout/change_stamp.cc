@@ -11,6 +11,20 @@ namespace {
 constexpr int kStampRoundsMax = 8;
 constexpr Duration kStampAgain = 100ms;
 
+struct ChangeStamp {
+  enum class Of : std::uint8_t { object, overwrite };  // an object is about to change, and an overwrite has happened
+  Of of = Of::object;
+  std::int64_t ctime_ns = 0;  // of an overwrite; an object gets its ctime at that moment
+
+  bool is_needed(const MasterState& state, InodeId file) const {
+    return of == Of::overwrite ? is_overwritten_in_place(state, file) : needs_change_stamp(state, file);
+  }
+  // Chunkservers store a ctime only with a truncation, so this is one that removes nothing.
+  bus::TruncateChunk request(const MasterState& state, ChunkHandle handle, Version version, const Inode& file) const {
+    return {handle, version, state.chunk_size(), 0, of == Of::overwrite ? ctime_ns : file.ctime_ns};
+  }
+};
+
 // The chunk must be part of the object. One that was just allocated for a write past its end is in no backup.
 std::uint32_t index_to_stamp(const MasterState& state, InodeId file, std::uint32_t wanted) {
   const std::uint64_t size = state.names().inode(file)->size;
@@ -22,10 +36,9 @@ std::uint32_t index_to_stamp(const MasterState& state, InodeId file, std::uint32
   return chosen.value_or(0);
 }
 
-// The stamp is a truncation that removes nothing. The chunk is padded first, because a restored master would otherwise
-// mistake a hole at its end for truncated bytes.
+// The chunk is padded first, because a restored master would otherwise mistake a hole at its end for truncated bytes.
 Task<> pad_and_stamp(const MasterState& state, bus::Endpoint& endpoint, bus::Peer primary, ChunkHandle handle,
-                     std::uint64_t number, std::optional<std::int64_t> ctime_ns) {
+                     std::uint64_t number, ChangeStamp stamp) {
   const Chunk chunk = *state.chunks().find(handle);
   const Inode file = *co_await state.names().file(chunk.inode);
   const Version version = chunk.configuration.version;
@@ -33,24 +46,24 @@ Task<> pad_and_stamp(const MasterState& state, bus::Endpoint& endpoint, bus::Pee
     const bus::ExtendChunk padding{handle, version, std::min(file.size - begin, state.chunk_size()), number};
     (void)co_await endpoint.call(primary, padding);
   }
-  const bus::TruncateChunk stamp{handle, version, state.chunk_size(), 0, ctime_ns.value_or(file.ctime_ns)};
-  (void)co_await endpoint.call(primary, stamp);
+  const bus::TruncateChunk ask = stamp.request(state, handle, version, file);
+  (void)co_await endpoint.call(primary, ask);
 }
 
-// Without `overwrite_ns`, the file is an object that is about to change.
 Task<> stamp_chunk(const MasterState& state, const ServerTable& servers, Layout& layout, bus::Endpoint& endpoint,
-                   InodeId file, std::uint32_t index, std::optional<std::int64_t> overwrite_ns) {
+                   InodeId file, std::uint32_t index, ChangeStamp stamp) {
+  const bool is_overwrite = stamp.of == ChangeStamp::Of::overwrite;
   std::map<ChunkHandle, Version> first_seen;
   bool has_renewed = false;
   Version failed;
   std::string why = "other clients keep changing it";
   for (int round = 0; round < kStampRoundsMax; ++round) {
     if (round > 0 && !std::exchange(has_renewed, false)) co_await endpoint.executor().sleep(kStampAgain);
-    if (overwrite_ns ? !is_overwritten_in_place(state, file) : !needs_change_stamp(state, file)) co_return;
+    if (!stamp.is_needed(state, file)) co_return;
     index = index_to_stamp(state, file, index);
     // Only a client may make a restored chunk continue without a server that could have its newest version.
     if (const ChunkHandle old = state.chunks().at(file, index);
-        overwrite_ns && old.value != 0 && !state.epoch_confirmed())
+        is_overwrite && old.value != 0 && !state.epoch_confirmed())
       co_await layout.restores.check_current(old, *state.chunks().find(old));
     co_await layout.freezer.wait_until_writable(file);
     const ChunkHandle handle = co_await layout.copies.own_chunk(file, index);
@@ -62,21 +75,21 @@ Task<> stamp_chunk(const MasterState& state, const ServerTable& servers, Layout&
         layout.activator.must_be_frozen(handle, *chunk))
       continue;
     const Version version = chunk->configuration.version;
-    if (overwrite_ns && first_seen.try_emplace(handle, version).first->second == version) {
+    if (is_overwrite && first_seen.try_emplace(handle, version).first->second == version) {
       co_await layout.activator.renew(handle);
       has_renewed = true;
       continue;
     }
     const std::uint64_t number = layout.truncation.next_number(round);
     const Result<> done =
-        co_await pad_and_stamp(state, endpoint, bus::Peer::on(primary->route), handle, number, overwrite_ns).outcome();
+        co_await pad_and_stamp(state, endpoint, bus::Peer::on(primary->route), handle, number, stamp).outcome();
     if (done) co_return;
     if (done.error().code == Code::no_space) co_await fail(done.error());
     if (done.error().code != Code::overloaded) failed = version;
     why = done.error().text();
   }
   co_await fail(Code::unavailable, "file {}: the change of its {} cannot be recorded: {}", file,
-                overwrite_ns ? "content" : "ETag", why);
+                is_overwrite ? "content" : "ETag", why);
 }
 
 }  // namespace
@@ -99,7 +112,8 @@ Task<> stamp_overwrite(const MasterState& state, const ServerTable& servers, Lay
     if (!state.chunks().find(handle)->shared()) own = index;
     return !own;
   });
-  return stamp_chunk(state, servers, layout, endpoint, file, own.value_or(state.chunks().part(file) ? 1 : 0), ctime_ns);
+  return stamp_chunk(state, servers, layout, endpoint, file, own.value_or(state.chunks().part(file) ? 1 : 0),
+                     {ChangeStamp::Of::overwrite, ctime_ns});
 }
 
 }  // namespace gfs::master

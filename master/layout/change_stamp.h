@@ -1,6 +1,6 @@
 // Records on the chunkservers that the content of a file changes.
 //
-// A restored master has the times and descriptions of its backup, but the chunks have their newest bytes. A stamp is a
+// A restored master has the times and descriptions of its backup, but the chunks have their newest bytes. A change stamp is a
 // ctime, and tells it that a file with no later ctime is out of date (master/backup/restored_objects.h and
 // restored_overwrites.h). An object needs only one stamp, because its first change drops its description.
 #pragma once

@@ -52,7 +52,7 @@ Task<ChunkHandle> CopyOnWrite::own_chunk(InodeId file, std::uint32_t index) {
     const Place place{file, index};
     if (!chunk.shared() && !copies_.flies(place)) {
       if (chunk.inode == file && !awaits_copy(state_.names(), file)) co_return handle;
-      ClaimChunkOp op{file, index};
+      OwnChunkOp op{file, index};
       (void)co_await journal_.commit(std::move(op));
       continue;
     }
@@ -61,7 +61,7 @@ Task<ChunkHandle> CopyOnWrite::own_chunk(InodeId file, std::uint32_t index) {
     const std::optional<Chunk> left = state_.chunks().find(handle);
     if (!copied && copied.error().code == Code::no_space && left && left->references == 1) {
       if (!state_.pack_holds().needs_pin(left->pinned, journal_.now())) {
-        (void)co_await journal_.commit(ClaimChunkOp{file, index});
+        (void)co_await journal_.commit(OwnChunkOp{file, index});
         continue;
       }
       copied.error().message += "; only the last backup shares the chunk, so a new backup makes the copy unnecessary";

@@ -7,7 +7,7 @@ namespace gfs::master {
 
 Task<SetSizeOp> FileSyncer::sync(InodeId file, std::uint32_t last) {
   std::uint64_t size = (co_await state_.names().file(file))->size;
-  const std::uint64_t truncation = layout_.truncation.stamp(file);
+  const std::uint64_t truncation = layout_.truncation.last_begun(file);
   if (layout_.truncation.cuts(file)) co_await fail(Code::unavailable, "file {} is being truncated", file);
   const auto first = static_cast<std::uint32_t>(size / state_.chunk_size());
   if (last < first) co_return layout_.restores.growth_op(file, size);
@@ -16,7 +16,7 @@ Task<SetSizeOp> FileSyncer::sync(InodeId file, std::uint32_t last) {
     const Result<std::uint64_t> length = co_await sync_chunk(handle).outcome();
     if (!length) co_await fail(Code::unavailable, "chunk {} cannot be synced: {}", handle, length.error().text());
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
-    if (!chunk || state_.chunks().at(file, chunk->index) != handle || layout_.truncation.stamp(file) != truncation)
+    if (!chunk || state_.chunks().at(file, chunk->index) != handle || layout_.truncation.last_begun(file) != truncation)
       co_return fail(Code::unavailable, "file {} was changed while it was synced", file);
     if (*length > 0) size = std::max(size, chunk->index * state_.chunk_size() + std::min(*length, state_.chunk_size()));
   }

@@ -64,7 +64,7 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
   reply.size = inode->size;
   reply.chunks = inode->chunks;
   reply.loss_stamp = state_.loss_stamp(ask.inode);
-  reply.truncation = layout_.truncation.stamp(ask.inode);
+  reply.truncation = layout_.truncation.last_begun(ask.inode);
   Result<> settled;
   bool some = false;
   const std::optional<ChunkPart> part = state_.chunks().part(ask.inode);
@@ -127,7 +127,8 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
     // This precedes the write, because a snapshot or a copy of the new bytes would keep the old ETag forever.
     if (!ask.keeps_description && !find_xattr(state_.names(), ask.inode, bus::kObjectXattr).empty()) {
       co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, ask.index);
-      (void)co_await journal_.commit(SetSizeOp{.inode = ask.inode, .changed = true, .overtaken_at_ns = 1});
+      (void)co_await journal_.commit(
+          SetSizeOp{.inode = ask.inode, .changed = true, .evidence = WriteEvidence::location_request()});
     }
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     co_await state_.mounts().check_holder(ask.holder);
@@ -194,14 +195,14 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
 Task<> LayoutService::mark_for_appends(InodeId file) {
   const std::uint64_t size = (co_await state_.names().file(file))->size;
   const std::optional<ChunkPart> part = state_.chunks().part(file);
-  const std::uint64_t truncation = layout_.truncation.stamp(file);
+  const std::uint64_t truncation = layout_.truncation.last_begun(file);
   ChunkHandle copy;
   if (part && part->size == size) {
     co_await layout_.freezer.wait_until_writable(file);
     copy = co_await layout_.copies.own_chunk(file, 0);
   }
   const bool is_unchanged = (co_await state_.names().file(file))->size == size &&
-                            layout_.truncation.stamp(file) == truncation && !layout_.truncation.cuts(file);
+                            layout_.truncation.last_begun(file) == truncation && !layout_.truncation.cuts(file);
   if (copy.value != 0 && is_unchanged) {
     group_.spawn(layout_.activator.make_writable(copy));
   } else {

@@ -31,7 +31,7 @@ InodeId file_cut_by(const MasterState& state, RequestId request) {
 Truncation::Cutting::Cutting(Truncation& owner, InodeId file) : owner_(owner), file_(file) {
   CHECK(!owner.cutting_.contains(file), "a file has one truncation at a time");
   owner.cutting_.insert(file);
-  owner.stamps_[file.value % owner.stamps_.size()] = owner.state_.index() + ++owner.begun_;
+  owner.last_begun_[file.value % owner.last_begun_.size()] = owner.state_.index() + ++owner.begun_;
 }
 
 Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, Target target) {

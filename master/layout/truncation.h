@@ -64,8 +64,8 @@ class Truncation {
   Task<> wait_for_cuts(std::vector<InodeId> files, Instant until);
   bool cuts(InodeId file) const { return cutting_.contains(file) || state_.cuts().find(file) != nullptr; }
   // bus::LocateForRead::Reply::truncation. It also changes with the truncations of a few other files.
-  std::uint64_t stamp(InodeId file) const {
-    return cuts(file) ? bus::LocateForRead::Reply::kTruncating : stamps_[file.value % stamps_.size()];
+  std::uint64_t last_begun(InodeId file) const {
+    return cuts(file) ? bus::LocateForRead::Reply::kTruncating : last_begun_[file.value % last_begun_.size()];
   }
   bool cuts_within(InodeId head) const;
   // Returns the number for a request that changes the length of a chunk. Servers ignore requests that arrive late.
@@ -135,7 +135,7 @@ class Truncation {
   std::map<ChunkHandle, Version> ended_;  // released by their primaries, at that version
   std::set<InodeId> cutting_;             // files
   std::uint64_t begun_ = 0;
-  std::array<std::uint64_t, 1021> stamps_{};
+  std::array<std::uint64_t, 1021> last_begun_{};
   TaskGroup group_;
 };
 

@@ -227,7 +227,7 @@ void Namespace::insert(const Place& place, InodeId id, WallMs now) {
   const bool fresh = entries_.insert(place.parent, place.name, id, placed());
   CHECK(fresh, "names are unique in their directory");
   inodes_.change(id)->parent = place.parent;
-  stamp(resolve(id));
+  raise_ctime(resolve(id));
   touch(place.parent, 1, now);
   grow(place.parent, whole(id));
 }
@@ -237,7 +237,7 @@ void Namespace::detach(const Place& place, InodeId id, WallMs now) {
   const bool named = entries_.erase(place.parent, place.name, placed());
   CHECK(named, "only an existing entry is removed");
   inodes_.change(id)->parent = {};
-  stamp(resolve(id));
+  raise_ctime(resolve(id));
   touch(place.parent, -1, now);
   shrink(place.parent, whole(id));
 }
@@ -250,7 +250,7 @@ void Namespace::touch(InodeId directory, std::int64_t entries, WallMs now) {
   if (clock_ns_ / kNsPerMs == now) found->mtime_ns = static_cast<std::uint32_t>(clock_ns_ % kNsPerMs);
 }
 
-Inode* Namespace::stamp(InodeId id) {
+Inode* Namespace::raise_ctime(InodeId id) {
   Inode* found = inodes_.change(id);
   if (found != nullptr && clock_ns_ > 0 && found->ctime_ns < INT64_MAX)
     found->ctime_ns = std::max(found->ctime_ns + 1, clock_ns_);

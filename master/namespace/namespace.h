@@ -184,7 +184,7 @@ class Namespace {
   // For all attributes except the size, which resize() changes.
   Inode* change(InodeId id) {
     announce_change(id);
-    return stamp(id);
+    return raise_ctime(id);
   }
   void resize(InodeId file, std::uint64_t size);
   InodeId add(const Place& place, Inode inode, WallMs now);
@@ -208,8 +208,7 @@ class Namespace {
  private:
   Error nothing_below(InodeId id, std::string_view path) const;
   void insert(const Place& place, InodeId id, WallMs now);
-  // Raises the ctime.
-  Inode* stamp(InodeId id);
+  Inode* raise_ctime(InodeId id);
 
   EntryMap entries_;
   InodeTable inodes_;

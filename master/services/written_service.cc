@@ -74,29 +74,32 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, const bu
   }
 }
 
-Task<> WrittenService::record(InodeId file, FileChange change) {
-  SetSizeOp op{file, 0, change.changed_ms != 0};
-  if (const Inode* known = state_.names().inode(file); known != nullptr && !state_.mounts().all().empty())
-    op.overtaken_at_ns = known->ctime_ns + 1;
-  if (op.changed && op.overtaken_at_ns != 0)
-    op.overtaken_at_ns =
-        std::min(op.overtaken_at_ns, std::clamp<std::int64_t>(change.changed_ms, 1, MasterState::kShownMax) * kNsPerMs);
-  if (const Inode* known = state_.names().inode(file); known != nullptr && op.changed && change.keeps_mtime)
-    op.overtaken_at_ns = known->ctime_ns;
+WriteEvidence WrittenService::evidence_of(const Inode& file, const FileChange& change) const {
   const bool predates_restore = std::ranges::all_of(change.chunks, [this](ChunkHandle handle) {
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     return chunk && !is_of_epoch(state_.epoch(), handle, chunk->configuration.version);
   });
-  if (predates_restore && state_.level() >= kLevelOfRestorePoints) op.overtaken_at_ns = SetSizeOp::kAlwaysOvertaken;
+  if (predates_restore && state_.level() >= kLevelOfRestorePoints) return WriteEvidence::lost_log();
+  const bool changed = change.changed_ms != 0;
+  if (changed && change.keeps_mtime) return WriteEvidence::primary_report(file.ctime_ns);
+  if (state_.mounts().all().empty()) return {};
+  const WallMs written =
+      changed ? std::clamp<WallMs>(change.changed_ms, 1, MasterState::kShownMax) : MasterState::kShownMax;
+  return WriteEvidence::primary_report(std::min(file.ctime_ns + 1, written * kNsPerMs));
+}
+
+Task<> WrittenService::record(InodeId file, FileChange change) {
+  SetSizeOp op{file, 0, change.changed_ms != 0};
+  if (const Inode* known = state_.names().inode(file)) op.evidence = evidence_of(*known, change);
   if (change.last.value != 0) {
     const SetSizeOp growth = co_await syncer_.sync(file, change.index);
     op.size = growth.size;
-    if (!op.changed && growth.overtaken_at_ns != 0) op.overtaken_at_ns = growth.overtaken_at_ns;
+    if (!op.changed && growth.evidence.is_of_lost_log()) op.evidence = growth.evidence;
   }
   const Inode* inode = state_.names().inode(file);
   if (inode == nullptr || (op.size <= inode->size && !op.changed)) co_return;
   PROBE("the master learned of written bytes from a chunkserver");
-  if (op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken) co_return co_await commit_lost_write(state_, journal_, op);
+  if (op.evidence.is_of_lost_log()) co_return co_await commit_lost_write(state_, journal_, op);
   (void)co_await journal_.commit(std::move(op));
 }
 

@@ -1,6 +1,7 @@
 // WrittenService: records the growth and overwrites of files that primaries report.
 //
-// Writers report both themselves (SetSize), unless they die or write for a long time without an fsync. A report costs
+// Writers report both themselves (SetSize), unless they die or write for a long time without an fsync. The end of a
+// claim also shows an overwrite, so a report only makes that event earlier, except for clients without claims. It costs
 // one log entry for each file with an unknown change. The chunks are synced first, which also returns their current
 // length, so a report from before a truncation cannot extend a file.
 //
@@ -38,6 +39,7 @@ class WrittenService {
 
   void gather(const bus::ReportWritten::Written& written, const bus::ReportWritten& ask,
               std::map<InodeId, FileChange>& files) const;
+  WriteEvidence evidence_of(const Inode& file, const FileChange& change) const;
   Task<> record(InodeId file, FileChange change);
 
   const MasterState& state_;

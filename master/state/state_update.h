@@ -76,7 +76,7 @@ class StateUpdate : private NamespaceObserver {
   void publish_file(InodeId file);
   Arrivals arrivals() {
     const bool stamps = tables.level >= kLevelOfRestorePoints;
-    return {names, tables.directory_groups, now, stamps ? stamp_of_entry(tables.epoch, state.index()) : 0,
+    return {names, tables.directory_groups, now, stamps ? bus::stamp_of(tables.epoch, state.index()) : 0,
             &tables.claims};
   }
   // Drops a file's chunks [first, end), and returns how many there were.

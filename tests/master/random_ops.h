@@ -330,7 +330,7 @@ class RandomOps {
       }
       case 25: {
         const auto [inode, index] = borrowed(state);
-        return ClaimChunkOp{inode, index};
+        return OwnChunkOp{inode, index};
       }
       case 26:
         return MarkServerOp{server(), static_cast<bus::ServerMark>(random_.below(4)),

@@ -7,13 +7,13 @@
 
 namespace gfs::master {
 
-Task<> BackupDirectory::claim() {
-  const std::string record = "backup_to", lock = "backup.lock";
+Task<> BackupDirectory::lock() {
+  const std::string record = "backup_to", lock_file = "backup.lock";
   Disk& disk = *settings_.disk;
   lock_.reset();
   const Result<Bytes> used = co_await read_small(data_, record, settings_.path.size()).outcome();
   const bool is_known = used && used->view() == settings_.path;
-  if (!co_await disk.exists(lock) && !co_await disk.exists(kCurrentBackup)) {
+  if (!co_await disk.exists(lock_file) && !co_await disk.exists(kCurrentBackup)) {
     if (is_known || !used) {
       co_await fail(Code::not_found,
                     "it is empty or missing; mount its disk, or for a new disk remove the file `backup_to` from the "
@@ -21,7 +21,7 @@ Task<> BackupDirectory::claim() {
     }
     if (settings_.create) co_await settings_.create();
   }
-  lock_ = co_await disk.lock(lock);
+  lock_ = co_await disk.lock(lock_file);
   if (is_known) co_return;
   co_await disk.sync_directory("");
   co_await replace_small(data_, record, settings_.path);

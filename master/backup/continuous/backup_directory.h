@@ -1,4 +1,4 @@
-// BackupDirectory: claims the directory of a continuous backup, and sets files in it aside.
+// BackupDirectory: locks the directory of a continuous backup, and sets files in it aside.
 //
 // DATA/backup_to has the directory's path once the master has used it. If it then has none of the master's files, it is
 // taken for the mount point of a missing disk.
@@ -16,7 +16,7 @@ class BackupDirectory {
   BackupDirectory(Disk& data, const Settings::BackupTo& settings) : data_(data), settings_(settings) {}
 
   // Takes the lock again, because it may be on another disk than before.
-  Task<> claim();
+  Task<> lock();
   // Renames the current backup, if there is one.
   Task<> set_aside(std::string why);
 

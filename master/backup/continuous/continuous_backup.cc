@@ -1,5 +1,6 @@
 #include "master/backup/continuous/continuous_backup.h"
 
+#include "base/check.h"
 #include "base/database_files.h"
 #include "base/disk/scrub_interval.h"
 #include "base/disk/small_file.h"
@@ -70,7 +71,7 @@ void ContinuousBackup::note(const std::vector<bus::Event>& events) {
 }
 
 Task<> ContinuousBackup::keep() {
-  co_await directory_.claim();
+  co_await directory_.lock();
   // Until then, a member of a group does not know how much of its log is committed.
   while (!replica_.group->current() || replica_.state.index() == 0) {
     complete_at_ = executor_.now();
@@ -88,6 +89,9 @@ Task<> ContinuousBackup::keep() {
     co_await catch_up(newest, reader);
     if (newest != current_) {
       if (!foreign_.empty()) co_await directory_.set_aside(std::exchange(foreign_, {}));
+      if (current_ && newest->last_index() < current_->last_index())
+        co_await fail(Code::corrupt, "its replacement ends with the earlier entry {}", newest->last_index());
+      CHECK(newest == next_ && foreign_.empty(), "only a backup that the new one continues is overwritten");
       co_await newest->rename(kCurrentBackup);
       current_ = std::exchange(next_, nullptr);
       log::info("backup_renewed", {{"index", newest->last_index()}, {"bytes", newest->size()}});
@@ -182,6 +186,7 @@ bool ContinuousBackup::is_outdated() const {
 }
 
 Task<ContinuousBackup::Shared> ContinuousBackup::build_next() {
+  CHECK(!next_, "a finished replacement is not overwritten");
   std::uint64_t index = replica_.checkpointer.last().index;
   if (current_) checkpoint_of_epoch_ = current_->about().index;
   if (index < checkpoint_of_epoch_) checkpoint_of_epoch_ = index = (co_await replica_.checkpointer.now()).index;

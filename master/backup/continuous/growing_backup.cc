@@ -1,5 +1,6 @@
 #include "master/backup/continuous/growing_backup.h"
 
+#include "base/check.h"
 #include "base/encoding/crc32c.h"
 #include "base/mutant.h"
 #include "master/checkpoint/checkpoint_format.h"
@@ -60,6 +61,7 @@ Task<std::shared_ptr<GrowingBackup>> GrowingBackup::read(Place place, int rest) 
 }
 
 Task<> GrowingBackup::trim() {
+  CHECK(log_.end > 0, "only a backup that was read to the end of its log is trimmed");
   const std::shared_ptr<File> file = co_await place_.disk.open(place_.path, Disk::Mode::write);
   co_await file->truncate(size());
   co_await file->sync();
@@ -67,6 +69,7 @@ Task<> GrowingBackup::trim() {
 }
 
 Task<> GrowingBackup::append(LogEntries::Piece entries, std::uint64_t term) {
+  CHECK(log_.end > 0, "entries never overwrite the checkpoint or the header of the log");
   std::string text;
   RecordHeader header{
       .crc = log_.before, .epoch = about_.epoch, .term = term, .index = last_index(), .synced = last_index()};

@@ -63,7 +63,4 @@ class RestorePoint {
   std::map<WallMs, WallMs> leads_;  // by the master's time from which they apply
 };
 
-// One number for an entry of the log, which orders the entries of all epochs.
-constexpr std::uint64_t stamp_of_entry(std::uint64_t epoch, std::uint64_t index) { return epoch << 48 | index; }
-
 }  // namespace gfs::master

@@ -39,7 +39,7 @@ Result<> RestorePlanner::check_description(InodeId file) const {
 SetSizeOp RestorePlanner::growth_op(InodeId file, std::uint64_t size) const {
   const bool keeps_mtime = !sizes_updated_ && !state_.epoch_confirmed() && file <= inodes_of(state_.epoch()) &&
                            state_.level() >= kLevelOfObjects;
-  return {.inode = file, .size = size, .overtaken_at_ns = keeps_mtime ? SetSizeOp::kAlwaysOvertaken : 0};
+  return {.inode = file, .size = size, .evidence = keeps_mtime ? WriteEvidence::lost_log() : WriteEvidence()};
 }
 
 bool RestorePlanner::is_restoring(ChunkHandle handle, const Chunk& chunk) const {

@@ -24,7 +24,7 @@ void record_restore(StateUpdate& update, std::uint64_t epoch) {
   const RestorePoint::Cut cut{tables.epoch, update.state.index() - 1, update.now - 1,
                               update.state.order_at(update.now)};
   tables.restored.begin(cut, undone);
-  tables.directory_groups.note_restore({inodes_of(epoch), stamp_of_entry(epoch, 0), cut.time});
+  tables.directory_groups.note_restore({inodes_of(epoch), bus::stamp_of(epoch, 0), cut.time});
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/restored_order.h"
 #include "master/expiry/state/write_order.h"
 #include "master/namespace/rules.h"
 #include "master/namespace/uploads.h"
@@ -24,14 +25,14 @@ bool is_repeated_after_restore(const MasterState& state, const TruncateOp& op) {
 // The op records a write of the lost log. `before` is the order that the file had before the op.
 void order_before_restore(StateUpdate& update, InodeId file, WallMs before) {
   const WallMs restored = update.tables.restored.cut().order;
-  if (restored != 0) update.names.inodes().change(file)->order = std::max(before, restored - 1);
+  if (restored != 0) update.names.inodes().change(file)->order = RestoredOrder(restored).with_lost_write(before);
 }
 
 // The mtime changes only for the first finding, and not if another size already shows the change.
 void note_lost_overwrite(StateUpdate& update, InodeId file, WallMs order_before) {
   if (update.tables.level < kLevelOfRestorePoints) return;
   Inode* inode = update.names.inodes().change(file);
-  if (order_before < update.tables.restored.cut().order - 1)
+  if (RestoredOrder(update.tables.restored.cut().order).precedes_lost_log(order_before))
     inode->mtime = std::min<WallMs>(inode->mtime + bus::kLostOverwriteMs, MasterState::kShownMax);
 }
 
@@ -55,17 +56,16 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);
   const Inode& known = *update.names.inode(op.inode);
   const bool overtaken =
-      op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken ||
-      (op.overtaken_at_ns != 0 && known.timed && known.ctime_ns >= op.overtaken_at_ns && known.size >= op.size);
+      op.evidence.is_of_lost_log() || (known.timed && op.evidence.yields_to(known.ctime_ns) && known.size >= op.size);
   if (overtaken && !op.changed && known.size >= op.size) return {};
   Inode* inode = update.names.change(op.inode);
   if (!overtaken) inode->touch(update.shown);
   const std::uint64_t size = std::max(inode->size, std::min(op.size, update.state.size_max()));
   const WallMs order = order_of(*inode);
   // LocateForWrite assumes an overwrite, but a claim has already said whether it is one.
-  const bool is_claimed = op.overtaken_at_ns == 1 && update.tables.claims.since(op.inode);
+  const bool is_claimed = op.evidence.is_location_request() && update.tables.claims.since(op.inode);
   update.resize_written(op.inode, size, op.changed && inode->size > 0, is_claimed);
-  if (op.overtaken_at_ns == SetSizeOp::kAlwaysOvertaken) {
+  if (op.evidence.is_of_lost_log()) {
     order_before_restore(update, op.inode, order);
     if (op.changed) note_lost_overwrite(update, op.inode, order);
   }

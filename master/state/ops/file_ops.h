@@ -2,6 +2,7 @@
 #pragma once
 
 #include "master/state/op_traits.h"
+#include "master/state/ops/write_evidence.h"
 
 namespace gfs::master {
 
@@ -11,12 +12,9 @@ struct SetSizeOp {
   std::uint64_t size = 0;
   bool changed = false;   // bytes that the file had before have changed
   bool complete = false;  // its writer has closed it
-  // For a report of a chunkserver: a writer that has set the size and the mtime at this ctime or later has overtaken the
-  // report, and its mtime stays. 0: the mtime always changes.
-  std::int64_t overtaken_at_ns = 0;
-  static constexpr std::int64_t kAlwaysOvertaken = -1;  // from kLevelOfObjects on
-  bool writing = false;                                 // its writer has synced it, and will report `complete` later
-  std::uint64_t writer = 0;                             // with `complete`: this claim ends
+  WriteEvidence evidence = {};
+  bool writing = false;      // its writer has synced it, and will report `complete` later
+  std::uint64_t writer = 0;  // with `complete`: this claim ends
 
   // Without the fields that came later if they are not set: a request that an older master has logged keeps its
   // digest.
@@ -29,9 +27,9 @@ struct SetSizeOp {
     if (writing)
       return bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "writing", writing)
           .pack(packer);
-    if (overtaken_at_ns != 0) {
+    if (!evidence.is_of_writer()) {
       return bus::named_fields<Packer>("inode", inode, "size", size, "changed", changed, "complete", complete,
-                                       "overtaken_at_ns", overtaken_at_ns)
+                                       "overtaken_at_ns", evidence.stored_)
           .pack(packer);
     }
     if (!changed && !complete) return bus::named_fields<Packer>("inode", inode, "size", size).pack(packer);
@@ -40,13 +38,13 @@ struct SetSizeOp {
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
     return bus::named_fields<Later>("inode", inode, "size", size, "changed", changed, "complete", complete,
-                                    "overtaken_at_ns", overtaken_at_ns, "writing", writing, "writer", writer)
+                                    "overtaken_at_ns", evidence.stored_, "writing", writing, "writer", writer)
         .unpack(in);
   }
 };
 inline std::uint32_t needed_level(const SetSizeOp& op) {
   if (op.writing) return kLevelOfFileJobs;
-  return op.overtaken_at_ns != 0 ? kLevelOfMounts : SetSizeOp::traits.level;
+  return op.evidence.is_of_writer() ? SetSizeOp::traits.level : kLevelOfMounts;
 }
 Result<> precheck(const MasterState& state, const SetSizeOp& op);
 Decision apply_op(StateUpdate& update, const SetSizeOp& op);

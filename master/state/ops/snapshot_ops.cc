@@ -112,7 +112,7 @@ void report(EventBuilder& events, const ReplaceChunkOp& op, const Decision&) {
   events.report_lease(op.handle);
 }
 
-Decision apply_op(StateUpdate& update, const ClaimChunkOp& op) {
+Decision apply_op(StateUpdate& update, const OwnChunkOp& op) {
   update.before_change(op.inode);
   const ChunkHandle handle = update.chunks.at(op.inode, op.index);
   const std::optional<Chunk> chunk = handle.value != 0 ? update.chunks.find(handle) : std::nullopt;

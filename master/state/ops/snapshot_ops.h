@@ -74,12 +74,12 @@ void report(EventBuilder& events, const ReplaceChunkOp& op, const Decision& deci
 
 // Makes the file the chunk's owner and ends its pin, if no other file has it. Otherwise nothing happens. A file that
 // awaits a pending copy is copied first, so its chunk is shared afterwards.
-struct ClaimChunkOp {
+struct OwnChunkOp {
   static constexpr OpTraits traits{"claim_chunk", 1};
   InodeId inode;
   std::uint32_t index = 0;
   GFS_FIELDS(inode, index);
 };
-Decision apply_op(StateUpdate& update, const ClaimChunkOp& op);
+Decision apply_op(StateUpdate& update, const OwnChunkOp& op);
 
 }  // namespace gfs::master

@@ -359,11 +359,12 @@ TEST_F(MountStepsTest, AStoreReplacesOnlyTheContentThatWasRead) {
 
 TEST_F(MountStepsTest, AnOvertakenReportLeavesTheMtimeThatAStepHasSet) {
   const InodeId file = make(kTop, "f");
-  const SetSizeOp report{.inode = file, .size = 10, .overtaken_at_ns = record(file).ctime_ns + 1};
+  const SetSizeOp report{
+      .inode = file, .size = 10, .evidence = WriteEvidence::primary_report(record(file).ctime_ns + 1)};
   apply({.kind = Kind::set, .flags = Step::kWritten, .inode = file, .attributes = {.mtime_ms = 5}, .size = 10});
   run(report);
   EXPECT_EQ(record(file).attributes.mtime_ms, 5);
-  run(SetSizeOp{.inode = file, .size = 11, .overtaken_at_ns = report.overtaken_at_ns});
+  run(SetSizeOp{.inode = file, .size = 11, .evidence = report.evidence});
   EXPECT_EQ(record(file).attributes.mtime_ms, time);
 }
 

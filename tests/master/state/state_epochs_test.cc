@@ -39,7 +39,7 @@ TEST_F(StateEpochsTest, AChangedFileIsNotDescribedBeforeTheSearchHasEnded) {
   state.apply({{{}, 0, 1000}, SetLevelOp{kLevel}});
   const InodeId changed = make("/changed"), kept = make("/kept");
   ASSERT_TRUE(state.apply({{{}, 0, 2000}, BeginEpochOp{2}}).ok());
-  apply(SetSizeOp{.inode = changed, .size = 1, .changed = true, .overtaken_at_ns = SetSizeOp::kAlwaysOvertaken});
+  apply(SetSizeOp{.inode = changed, .size = 1, .changed = true, .evidence = WriteEvidence::lost_log()});
   const ServerTable servers{{.suspect_after = 3s, .lost_after = 10s}};
   RestorePlanner planner(state, servers, {});
   EXPECT_FALSE(planner.check_description(changed));

@@ -172,7 +172,7 @@ TEST_F(SnapshotsTest, APinCanEndWhenALaterBackupIsComplete) {
   EXPECT_FALSE(state.pack_holds().needs_pin(pinned, time + PackHolds::kHoldMax));
   run(HoldPacksOp{true, time});
   EXPECT_FALSE(state.pack_holds().needs_pin(pinned, time));
-  run(ClaimChunkOp{find("/f"), 0});
+  run(OwnChunkOp{find("/f"), 0});
   EXPECT_FALSE(state.chunks().find(at("/f"))->shared());
 }
 
@@ -213,7 +213,7 @@ TEST_F(SnapshotsTest, AWriterGetsItsOwnChunkAndTheLastFileKeepsIt) {
   audit(state);
   // The last file does not have to copy the chunk.
   EXPECT_EQ(run(ReplaceChunkOp{find("/h"), 0, shared, {1}, {99}, {server(1)}, server(1)}).code, Code::conflict);
-  run(ClaimChunkOp{find("/h"), 0});
+  run(OwnChunkOp{find("/h"), 0});
   EXPECT_EQ(state.chunks().find(shared)->inode, find("/h"));
   audit(state);
   run(RemoveOp{"/h", false, 0});

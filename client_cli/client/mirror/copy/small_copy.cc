@@ -43,14 +43,14 @@ Task<std::optional<transfer::PackedFile>> SmallCopy::read_alone(std::string name
   co_return transfer::PackedFile{file->info(), std::move(bytes)};
 }
 
-Task<> SmallCopy::copy_batch(std::function<void(const std::string&)> claim) {
+Task<> SmallCopy::copy_batch(std::function<void(const std::string&)> recall) {
   const std::uint64_t most = context_.options.rate == 0 ? kBatchSize : std::min(kBatchSize, context_.options.rate);
   std::uint64_t planned = 0;
   const auto fits = [&](const Work& work) { return std::exchange(planned, planned + work.size) < most; };
   const std::vector<Work> batch = context_.backlog.take(Lane::small, kBatchFiles, fits);
   if (batch.empty()) co_return;
   for (const Work& work : batch) {
-    claim(work.name);
+    recall(work.name);
     storing_.insert(work.name);
   }
   co_await read_and_store(batch);

@@ -13,8 +13,8 @@ class SmallCopy {
  public:
   SmallCopy(Context& context, OpenCopies& open_copies) : context_(context), open_copies_(open_copies) {}
 
-  // Copies one batch from Lane::small. It first calls `claim` with each name.
-  Task<> copy_batch(std::function<void(const std::string&)> claim);
+  // Copies one batch from Lane::small. It first calls `recall` with each name.
+  Task<> copy_batch(std::function<void(const std::string&)> recall);
   // Whether that batch has this name.
   bool is_storing(const std::string& name) const { return storing_.contains(name); }
 

@@ -400,7 +400,7 @@ class FetchBack {
   Task<> describe(std::string name, Entry copy) {
     for (auto& [key, value] :
          copy.has_xattrs ? co_await from_.xattrs(versions_.origin(copy.name)) : transfer::Xattrs()) {
-      const bool is_outdated = key == transfer::kDescription && !value.starts_with(transfer::description_stamp(copy));
+      const bool is_outdated = key == transfer::kDescription && !value.starts_with(transfer::description_prefix(copy));
       if (!is_outdated) co_await into_->set_xattr(name, key, value);
     }
     copy.name = std::move(name);

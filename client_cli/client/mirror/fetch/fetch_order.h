@@ -6,6 +6,7 @@
 
 #include <set>
 
+#include "base/restored_order.h"
 #include "client_cli/client/mirror/state/marker.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
 
@@ -39,7 +40,7 @@ class FetchOrder {
   // Whether the backup, or a mirror that was fetched earlier, had all changes that this mirror has.
   bool is_behind() const;
   // Returns the write order for a fetched file, which must not count as written after the restore.
-  WallMs before_restore(WallMs order) const { return restored_ms_ == 0 ? order : std::min(order, restored_ms_ - 2); }
+  WallMs before_restore(WallMs order) const { return RestoredOrder(restored_ms_).as_fetched(order); }
 
  private:
   struct Fetch {

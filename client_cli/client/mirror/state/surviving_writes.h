@@ -2,6 +2,7 @@
 // bus::ListCursors::Reply.
 #pragma once
 
+#include "base/restored_order.h"
 #include "client_cli/client/mirror/state/names.h"
 
 namespace gfs::mirror {
@@ -10,7 +11,7 @@ namespace gfs::mirror {
 inline const std::string kFetchesKey = "gfs.fetches";
 
 inline bool has_surviving_writes(const Entry& present, WallMs restored_ms) {
-  return restored_ms != 0 && present.written_ms == restored_ms - 1;
+  return RestoredOrder(restored_ms).is_of_lost_log(present.written_ms);
 }
 
 // Whether the copy of such a file is the version that the backup had.

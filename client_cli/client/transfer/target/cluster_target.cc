@@ -122,7 +122,7 @@ class ClusterTarget final : public Target {
     if (!set && set.error().code != Code::unknown_kind) co_await fail(std::move(set));
   }
   Task<> set_xattr(std::string name, std::string key, std::optional<std::string> value) override {
-    if (value && key == kDescription) value = without_stamp(*value);
+    if (value && key == kDescription) value = without_prefix(*value);
     bus::FileInfo file = co_await filesystem_.stat_at_master(tree_.path(name));
     (void)co_await client::set_inode_xattr(filesystem_, std::move(file), std::move(key), std::move(value));
   }

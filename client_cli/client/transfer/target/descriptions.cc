@@ -7,8 +7,8 @@ namespace gfs::transfer {
 
 namespace {
 
-std::string stamp_of_record(const bus::InodeRecord& record) {
-  return description_stamp({.type = record.type, .size = record.size, .attributes = record.attributes});
+std::string prefix_of_record(const bus::InodeRecord& record) {
+  return description_prefix({.type = record.type, .size = record.size, .attributes = record.attributes});
 }
 
 }  // namespace
@@ -17,16 +17,16 @@ Xattrs copied_xattrs(const bus::MountLook::Reply& reply) {
   Xattrs found;
   for (const auto& [name, value] : reply.xattrs) {
     if (name.starts_with("user.") || name.starts_with(bus::kOwnXattrPrefix))
-      found[name] = name == kDescription ? stamp_of_record(reply.record) + value : value;
+      found[name] = name == kDescription ? prefix_of_record(reply.record) + value : value;
   }
   return found;
 }
 
-std::string description_stamp(const Node& node) {
+std::string description_prefix(const Node& node) {
   return node.is_directory() ? ":" : fmt::format("{} {}:", node.size, node.attributes.mtime_ms);
 }
 
-std::string without_stamp(std::string_view description) {
+std::string without_prefix(std::string_view description) {
   return std::string(description.substr(description.find(':') + 1));
 }
 
@@ -36,7 +36,7 @@ Task<std::string> description_of(Filesystem& filesystem, std::string path, Entry
   if (!found && (found.error().code == Code::not_found || found.error().code == Code::not_a_directory))
     co_return std::string();
   const bus::MountLook::Reply now = co_await std::move(found);
-  if (now.record.inode != version.inode || stamp_of_record(now.record) != description_stamp(version))
+  if (now.record.inode != version.inode || prefix_of_record(now.record) != description_prefix(version))
     co_return std::string();
   co_return copied_xattrs(now)[kDescription];
 }
@@ -49,15 +49,15 @@ Task<> copy_xattrs(Filesystem& filesystem, bus::FileInfo source, bus::FileInfo c
   for (const auto& [name, value] : copied_xattrs(co_await std::move(found))) {
     if (name != kDescription || !is_file)
       (void)co_await client::set_inode_xattr(filesystem, copy, name,
-                                             name == kDescription ? without_stamp(value) : value);
+                                             name == kDescription ? without_prefix(value) : value);
   }
   if (!is_file || copy.size != source.size) co_return;
   const std::string description = co_await description_of(filesystem, source.path, entry_of("", source));
   if (description.empty()) co_return;
   const bus::InodeRecord now =
-      co_await client::set_inode_xattr(filesystem, copy, kDescription, without_stamp(description));
+      co_await client::set_inode_xattr(filesystem, copy, kDescription, without_prefix(description));
   // The copy already had its name, so another client may have written to it.
-  if (now.xattrs && !description.starts_with(stamp_of_record(now)))
+  if (now.xattrs && !description.starts_with(prefix_of_record(now)))
     (void)co_await client::set_inode_xattr(filesystem, copy, kDescription, std::nullopt);
 }
 
