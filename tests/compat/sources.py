@@ -29,6 +29,7 @@ class Struct:
     members: dict[str, Member] = field(default_factory=dict)
     aliases: dict[str, list[str]] = field(default_factory=dict)
     fields: list[str] = field(default_factory=list)  # as GFS_FIELDS or named_fields have them
+    nested: dict[str, tuple[str, str]] = field(default_factory=dict)  # fields that are a member of a member
     passes_on: str = ""                              # a member that is packed in place of this struct
     kind: str = ""                                   # of a message
 
@@ -187,6 +188,8 @@ class Sources:
         """How a message is read that does not use GFS_FIELDS."""
         if "named_fields" in body:
             inside.fields = [token[1:-1] for token in body if token.startswith('"')]
+            inside.nested = {name[1:-1]: (outer, inner) for name, outer, dot, inner
+                             in zip(body, body[2:], body[3:], body[4:]) if name.startswith('"') and dot == "."}
         elif "unpack_fields" in body and body[0] == "return":
             inside.passes_on = body[1]
 

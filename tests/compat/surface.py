@@ -46,6 +46,10 @@ def fields(sources: Sources, struct: Struct, above: tuple[Struct, ...]) -> Itera
         yield from fields(sources, inner, above)
     for name in struct.fields:
         member = struct.members.get(name)
+        if name in struct.nested:
+            outer, part = struct.nested[name]
+            holder = sources.find(struct.members[outer].type[-1], struct.scope)
+            member = holder.members.get(part) if holder else None
         inner = struct_of(sources, struct, member) if member is not None else None
         if member is None or inner is None or inner in above or not (inner.fields or inner.passes_on):
             yield f"{name} {wire_type(sources, struct, member.type) if member else 'value'}"
