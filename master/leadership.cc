@@ -197,7 +197,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     port_checks_.note_delays(beat);
   });
   layout_.failures.on_failed_path = [this](ServerId from, ServerId to) { port_checks_.suspect({from, to}); };
-  endpoint_.set_progress_check([&endpoint = endpoint_](ChunkHandle) { return chunkservers_advance(endpoint); });
+  endpoint_.set_progress_check(
+      [this](ChunkHandle) { return chunkservers_advance(endpoint_) || layout_.purges.has_waiters(); });
   registrar_.on_report([this, &replica](const bus::ReportChunks& page) {
     replica.group->note_heard(page.server);
     replica_search_.compare(page);
@@ -261,6 +262,7 @@ Leadership::~Leadership() {
   if (replica_.following) replica_.following->set_led(false);  // it may never have started
   // Fail the running requests. They are safe to retry, because the next leader knows their effects.
   endpoint_.leader().end(Error{Code::lost_link, "this master lost the leadership of its group", {}});
+  endpoint_.set_progress_check({});
   state_.stop_clock();
   state_.on_attach({});
 }

@@ -64,6 +64,19 @@ ChunkHandle ChunkPlacer::next_handle() {
   return last_given_ = last_given_.next();
 }
 
+ChunkPlacer::WithRoom ChunkPlacer::count_with_room() const {
+  WithRoom count;
+  for (const auto& [id, server] : servers_.all()) {
+    if (!servers_.up(id, now()) || state_.directives().spared(id, state_.time_at(now()))) continue;
+    const SpaceAccount account = server.account();
+    const bool fits = fits_on_a_disk(server, settings_.room);
+    const bool has_deleted_data = account.after_purging() > account.now.free;
+    count.now += fits ? 1 : 0;
+    count.after_purging += fits || (has_deleted_data && account.after_purging() >= settings_.room) ? 1 : 0;
+  }
+  return count;
+}
+
 std::size_t ChunkPlacer::minimum(InodeId file, std::uint32_t goal) const {
   const Inode* inode = state_.names().inode(file);
   const bus::Policy rules =

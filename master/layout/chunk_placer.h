@@ -52,6 +52,11 @@ class ChunkPlacer {
   // Whether servers may hear of a handle from next_handle() at once, because no later leader will use it.
   bool is_reserved(ChunkHandle handle) const { return handle <= last_reserved(); }
 
+  // How many running servers could take a new chunk.
+  struct WithRoom {
+    std::size_t now = 0, after_purging = 0;
+  };
+  WithRoom count_with_room() const;
   // The number of members that a chunk of this file needs to be written to.
   std::size_t minimum(InodeId file, std::uint32_t goal) const;
   std::size_t minimum(const bus::Policy& rules, std::uint32_t goal) const;

@@ -21,6 +21,7 @@ Layout::Layout(const MasterState& state, Journal& journal, ServerTable& servers,
       truncation(state, journal, servers, orders, active, activator, copies, freezer, endpoint,
                  {settings.epoch, settings.cut_max}),
       writers(state.names(), endpoint.executor()),
+      purges(state, placer, endpoint.executor()),
       state_(state),
       servers_(servers) {
   restores.start(endpoint.executor().now());

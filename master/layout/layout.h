@@ -17,6 +17,7 @@
 #include "master/layout/chunk_placer.h"
 #include "master/layout/copy_on_write.h"
 #include "master/layout/file_freezer.h"
+#include "master/layout/purge_wait.h"
 #include "master/layout/truncation.h"
 #include "master/layout/waiting_writers.h"
 
@@ -56,6 +57,7 @@ struct Layout {
   CopyOnWrite copies;
   Truncation truncation;
   WaitingWriters writers;
+  PurgeWait purges;
 
  private:
   std::size_t records() const;

@@ -108,7 +108,27 @@ Task<bus::LocatePacked::Reply> LayoutService::locate_packed(bus::LocatePacked as
   co_return reply;
 }
 
+template <class Ask, class Reply>
+Task<Reply> LayoutService::with_room(Task<Reply> (LayoutService::*locate)(Ask, bus::Caller), Ask ask,
+                                     bus::Caller caller) {
+  if (ask.failed.value != 0) (void)co_await layout_.purges.wait(ask.inode);
+  while (true) {
+    Result<Reply> located = co_await (this->*locate)(ask, caller).outcome();
+    const Code code = located ? Code::ok : located.error().code;
+    const bool may_lack_space = code == Code::not_enough_servers || code == Code::no_space;
+    if (!may_lack_space || !co_await layout_.purges.wait(ask.inode)) co_return std::move(located);
+  }
+}
+
 Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, bus::Caller caller) {
+  return with_room(&LayoutService::make_writable, std::move(ask), std::move(caller));
+}
+
+Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateForAppend ask, bus::Caller caller) {
+  return with_room(&LayoutService::make_appendable, std::move(ask), std::move(caller));
+}
+
+Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus::Caller caller) {
   if (ask.index >= kChunksMax)
     co_await fail(Code::too_large, "chunk {} of a file: at most {} are possible", ask.index, kChunksMax);
   co_await layout_.truncation.conclude(ask.inode);
@@ -146,7 +166,7 @@ Task<bus::ChunkLayout> LayoutService::locate_for_write(bus::LocateForWrite ask, 
   co_return bus::ChunkLayout{};
 }
 
-Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateForAppend ask, bus::Caller caller) {
+Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForAppend ask, bus::Caller caller) {
   co_await layout_.truncation.conclude(ask.inode);
   const Inode* inode = co_await state_.names().file(ask.inode);
   co_await state_.names().check_changeable(ask.inode);

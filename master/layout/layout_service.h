@@ -45,6 +45,11 @@ class LayoutService {
   const RestorePlanner& restores() const { return layout_.restores; }
 
  private:
+  // Calls `locate`, and waits for a purge if it, or the writer's last write, may have failed for lack of space.
+  template <class Ask, class Reply>
+  Task<Reply> with_room(Task<Reply> (LayoutService::*locate)(Ask, bus::Caller), Ask ask, bus::Caller caller);
+  Task<bus::ChunkLayout> make_writable(bus::LocateForWrite ask, bus::Caller caller);
+  Task<bus::LocateForAppend::Reply> make_appendable(bus::LocateForAppend ask, bus::Caller caller);
   bus::ChunkLayout describe(const Chunk& chunk, ChunkHandle handle, bool for_reading) const;
   // Whether the chunk cannot become active before a missing server returns, so that its real length may stay unknown.
   bool awaits_members(ChunkHandle handle, const Chunk& chunk) const;

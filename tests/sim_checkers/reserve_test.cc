@@ -164,6 +164,22 @@ TEST_F(Reserve, ServersThatFailedAsLearnersAreTriedAgain) {
   EXPECT_LT(world.now() - begun, 15s);
 }
 
+// The files have just been read, so their replicas stay for half a minute.
+TEST_F(Reserve, AWriterWaitsBeyondItsDeadlineOnlyIfAPurgeWillMakeRoom) {
+  plan.deadline = 5s;
+  fill(12);
+  for (int i = 0; i < written; ++i) ASSERT_TRUE(world.run(ClusterTest::read(*filesystem, clip(i))));
+  for (int i = 0; i < 4; ++i) cluster->disk(i).set_capacity(cluster->disk(i).used() + kMiB / 2);
+  world.run_for(2s);
+  const Instant begun = world.now();
+  EXPECT_FALSE(put("/early", text));
+  EXPECT_LT(world.now() - begun, 6s);
+  while (removed < written) ASSERT_TRUE(world.run(filesystem->remove_now(clip(removed++))));
+  const Result<> stored = put("/late", text);
+  EXPECT_TRUE(stored) << stored.error().text();
+  EXPECT_GT(world.now() - begun, 20s);
+}
+
 TEST_F(Reserve, AMachineInMaintenanceRaisesNoAlarmAboutSpace) {
   fill(82);
   const ServerId server = last_machine().server.value_or(bus::ServerInfo()).server;

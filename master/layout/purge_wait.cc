@@ -1,0 +1,30 @@
+#include "master/layout/purge_wait.h"
+
+#include "base/probe.h"
+
+namespace gfs::master {
+
+Task<bool> PurgeWait::wait(InodeId file) {
+  constexpr Duration kLookForRoom = 250ms;
+  const Inode* inode = state_.names().inode(file);
+  if (inode == nullptr) co_return false;
+  const std::size_t needed = placer_.minimum(file, inode->replicas);
+  for (bool has_waited = false;; has_waited = true) {
+    const ChunkPlacer::WithRoom servers = placer_.count_with_room();
+    if (servers.now >= needed) {
+      shortages_.erase(needed);
+      co_return has_waited;
+    }
+    if (servers.after_purging < needed) co_return false;
+    const Instant now = executor_.now();
+    Shortage& shortage = shortages_.try_emplace(needed, now, now).first->second;
+    if (now > shortage.last + kLongest) shortage.first = now;
+    shortage.last = now;
+    if (now >= shortage.first + kLongest) co_return false;
+    PROBE("a writer waited for a purge");
+    waiting_until_ = now + 2 * kLookForRoom;
+    co_await executor_.sleep(kLookForRoom);
+  }
+}
+
+}  // namespace gfs::master

@@ -1,0 +1,41 @@
+// PurgeWait: keeps a writer waiting while too few servers have room for a chunk, but deleted data will make that room.
+//
+// Readers can delay a purge by half a minute (repair/located_chunks.h), which is as long as a client tries. The waiting
+// requests count as making progress, so their deadlines do not pass.
+//
+// The writers of one shortage wait for kLongest in all. After that they get their errors at once, until there is room.
+//
+// Owned by Layout; lives on its loop.
+#pragma once
+
+#include <map>
+
+#include "master/layout/chunk_placer.h"
+
+namespace gfs::master {
+
+class PurgeWait {
+ public:
+  static constexpr Duration kLongest = 45s;
+
+  PurgeWait(const MasterState& state, const ChunkPlacer& placer, Executor& executor)
+      : state_(state), placer_(placer), executor_(executor) {}
+
+  // Returns whether it has waited, and a chunk of the file fits now.
+  Task<bool> wait(InodeId file);
+  bool has_waiters() const { return executor_.now() < waiting_until_; }
+
+ private:
+  struct Shortage {
+    Instant first{}, last{};  // when a writer met it
+  };
+
+  const MasterState& state_;
+  const ChunkPlacer& placer_;
+  Executor& executor_;
+
+  std::map<std::size_t, Shortage> shortages_;  // by the number of servers that a chunk needs
+  Instant waiting_until_{};
+};
+
+}  // namespace gfs::master
