@@ -35,6 +35,32 @@ TEST(Patterns, Fit) {
   EXPECT_EQ(literal_start("a\\*b*c"), "a*b");
 }
 
+TEST(Patterns, PartsOfAJobsPathAreLiteral) {
+  struct Row {
+    const char* path;
+    const char* pattern;
+    const char* escaped;
+  };
+  const Row rows[] = {
+      {"/in/IMG[1].jpg", "/out/IMG[1].jpg", R"(/out/IMG\[1].jpg)"},
+      {"/in/IMG[1].jpg", "/out/img[1].png", R"(/out/img\[1].png)"},
+      {"/in/IMG[1].jpg", "/out/IMG[1]-*.[jp]ng", R"(/out/IMG\[1]-*.[jp]ng)"},
+      {"/in/IMG[1].jpg", "/out/[1].jpg", R"(/out/\[1].jpg)"},
+      {"/in/c?m/a.jpg", "/out/c?m/*", R"(/out/c\?m/*)"},
+      {"/in/a*.jpg", "/out/a*_*.jpg", R"(/out/a\*_*.jpg)"},
+      {"/in/a*b.jpg", "/tmp/*.old", "/tmp/*.old"},
+      {"/in/*_gate.jpg", "/days/*", R"(/days/\*)"},
+      {"/in/a.*", "/types/*", R"(/types/\*)"},
+      {"/in/*.jpg", "/out/**/*.png", R"(/out/\*\*/\*.png)"},
+      {"/in/*.jpg", R"(/out/\*.jpg)", R"(/out/\*.jpg)"},
+      {"/in/[a-z] x", "/out/[a-z]_x", R"(/out/\[a-z]_x)"},
+      {R"(/in/\a.jpg)", R"(/out/\a-*)", R"(/out/\\a-*)"},
+      {"/in/plain.jpg", "/out/plain*", "/out/plain*"},
+      {"", "*", "*"},
+  };
+  for (const Row& row : rows) EXPECT_EQ(escape_parts_of(row.path, row.pattern, "*?[\\"), row.escaped) << row.path;
+}
+
 // A tree: names with a slash at the end are directories.
 Expansion tree() {
   static const std::map<std::string, std::vector<std::string>> kNames{

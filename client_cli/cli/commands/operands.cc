@@ -56,10 +56,11 @@ Result<> list_names(Session& session, const std::string& directory, const std::s
   }
 }
 
-Result<Words> paths_for(Session& session, const std::string& text, const std::string& pattern) {
+Result<Words> paths_for(Session& session, const std::string& text, std::string pattern) {
   Result<bool> there = exists(session, text);
   if (!there) return fail(std::move(there));
   if (*there) return Words{text};
+  pattern = escape_job_paths(session, pattern);
   if (!is_pattern(pattern)) return Words{literal_start(pattern)};
   Expansion by;
   by.list = [&session](const std::string& directory, const std::string& start,
@@ -71,13 +72,13 @@ Result<Words> paths_for(Session& session, const std::string& text, const std::st
 }
 
 // Expands a pattern to local files. As in other shells, a pattern without a match is taken literally.
-Words local_paths(const std::string& pattern, bool may_expand) {
+Words local_paths(Session& session, const std::string& pattern, bool may_expand) {
   std::string path = local_path(pattern);
   std::error_code ignored;
   if (!may_expand || !is_pattern(pattern) || std::filesystem::exists(path, ignored)) return {std::move(path)};
   glob_t found{};
   Words paths;
-  if (glob(pattern.c_str(), GLOB_TILDE, nullptr, &found) == 0)
+  if (glob(escape_job_paths(session, pattern).c_str(), GLOB_TILDE, nullptr, &found) == 0)
     paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
   globfree(&found);
   std::ranges::replace(paths, "-", "./-");  // the file, not standard input
@@ -97,14 +98,27 @@ Takes takes_at(const Command& command, std::size_t position, std::size_t count) 
 }
 
 Words patterns_in(const Words& words) {
-  // The path of a worker's job must not match other files after its own file is gone.
-  const char* const job = std::getenv("GFS_JOB") != nullptr ? std::getenv("GFS_PATH") : nullptr;
   Words patterns;
-  for (const std::string& word : words) {
-    const bool special = word.find_first_of("*?[") != std::string::npos;
-    patterns.push_back(special && (job == nullptr || word != job) ? word : "");
-  }
+  for (const std::string& word : words) patterns.push_back(word.find_first_of("*?[") != std::string::npos ? word : "");
   return patterns;
+}
+
+std::string escape_job_paths(Session& session, const std::string& pattern) {
+  if (std::getenv("GFS_JOB") == nullptr) return pattern;
+  // In our own shell, the backslashes of a pattern stand for its quotes.
+  const std::string_view special = session.in_shell() ? "*?[" : "*?[\\";
+  std::string escaped = pattern;
+  bool is_ambiguous = false;
+  for (const char* path : {std::getenv("GFS_PATH"), std::getenv("GFS_EVENT_PATH"), std::getenv("GFS_EVENT_TARGET")}) {
+    if (path == nullptr) continue;
+    std::string further = escape_parts_of(path, escaped, special);
+    is_ambiguous = is_ambiguous || (further != escaped && pattern != path);
+    escaped = std::move(further);
+  }
+  if (is_ambiguous)
+    session.warn(
+        fmt::format("{} contains a part of the job's path, which is taken literally and not as a pattern", pattern));
+  return escaped;
 }
 
 Result<> expand_operands(Session& session, const Command& command, const Words& patterns, Arguments& arguments) {
@@ -122,7 +136,7 @@ Result<> expand_operands(Session& session, const Command& command, const Words& 
     } else {
       // Outside our own shell, the calling shell has already expanded local patterns.
       const bool ours = takes == Takes::local && !pattern.empty() && session.in_shell();
-      const Words paths = ours ? local_paths(pattern, !repeated) : Words{arguments[i]};
+      const Words paths = ours ? local_paths(session, pattern, !repeated) : Words{arguments[i]};
       // Only one local path may follow cluster paths, because any others would be mistaken for cluster paths.
       if (paths.size() > 1 && command.takes.front() != Takes::local)
         return fail(Code::invalid_argument, "{} matches {} files, but only one is allowed here", pattern, paths.size());

@@ -1,6 +1,9 @@
 #include "client_cli/cli/session/patterns.h"
 
+#include <algorithm>
+#include <cctype>
 #include <optional>
+#include <vector>
 
 namespace gfs::cli {
 
@@ -52,6 +55,27 @@ std::size_t match_element(std::string_view pattern, std::string_view name) {
   }
   const std::size_t escape = pattern[0] == '\\' && pattern.size() > 1 ? 1 : 0;
   return pattern.substr(escape).starts_with(character) ? escape + character.size() : 0;
+}
+
+bool is_punctuation(char c) {
+  const auto byte = static_cast<unsigned char>(c);
+  return byte < 0x80 && std::isalnum(byte) == 0 && !std::string_view("*?[]\\").contains(c);
+}
+
+// The bounds of the longest run around `at` that has no separator.
+std::pair<std::size_t, std::size_t> run_around(std::string_view text, std::size_t at, bool (*is_separator)(char)) {
+  std::size_t begin = at, end = at;
+  while (begin > 0 && !is_separator(text[begin - 1])) --begin;
+  while (end < text.size() && !is_separator(text[end])) ++end;
+  return {begin, end};
+}
+
+// Marks the characters of the pattern that stand for `part[offset]` in an occurrence of `part`.
+void mark_occurrences(std::string_view part, std::size_t offset, std::string_view pattern, std::vector<bool>& marks) {
+  const auto lower = [](char c) { return std::tolower(static_cast<unsigned char>(c)); };
+  for (std::size_t at = 0; at + part.size() <= pattern.size(); ++at) {
+    if (std::ranges::equal(part, pattern.substr(at, part.size()), {}, lower, lower)) marks[at + offset] = true;
+  }
 }
 
 }  // namespace
@@ -107,6 +131,29 @@ std::string escape_pattern(std::string_view text) {
   for (char c : text) {
     if (std::string_view("*?[]\\~").find(c) != std::string_view::npos) escaped += '\\';
     escaped += c;
+  }
+  return escaped;
+}
+
+std::string escape_parts_of(std::string_view path, std::string_view pattern, std::string_view special) {
+  std::vector<bool> in_word(pattern.size()), in_fragment(pattern.size());
+  for (std::size_t at = 0; at < path.size(); ++at) {
+    if (!special.contains(path[at])) continue;
+    const auto [word, word_end] = run_around(path, at, is_punctuation);
+    mark_occurrences(path.substr(word, word_end - word), at - word, pattern, in_word);
+    const auto [name, name_end] = run_around(path, at, [](char c) { return c == '/'; });
+    if (at > name) mark_occurrences(path.substr(name, at + 1 - name), at - name, pattern, in_fragment);
+    if (at + 1 < name_end) mark_occurrences(path.substr(at, name_end - at), 0, pattern, in_fragment);
+  }
+  const std::vector<bool>& copied = std::ranges::count(in_word, true) > 0 ? in_word : in_fragment;
+  std::string escaped;
+  for (std::size_t at = 0; at < pattern.size(); ++at) {
+    if (copied[at]) {
+      escaped += '\\';
+    } else if (pattern[at] == '\\' && at + 1 < pattern.size()) {
+      escaped += pattern[at++];  // the script has escaped the next character itself
+    }
+    escaped += pattern[at];
   }
   return escaped;
 }

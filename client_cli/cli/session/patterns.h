@@ -20,4 +20,12 @@ std::string literal_start(std::string_view pattern);
 // Returns a pattern that matches only this text.
 std::string escape_pattern(std::string_view text);
 
+// Escapes those of the characters `special` in a pattern that a script may have copied from `path`.
+//
+// A script cuts a path at punctuation, so each word of the path is searched for, in any case of its letters. If no word
+// with a special character is found, the start of a name up to that character and its end from there are searched for.
+//
+//   /in/IMG[1].jpg   /thumbs/IMG[1]-*.png  ->  /thumbs/IMG\[1]-*.png
+std::string escape_parts_of(std::string_view path, std::string_view pattern, std::string_view special);
+
 }  // namespace gfs::cli

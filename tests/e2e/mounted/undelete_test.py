@@ -211,6 +211,25 @@ class Undelete(ClusterTest):
         self.cluster.cli("consume", "/a", "-n", "1", "--exec", f"{remove}; {remove}")
         self.assertEqual(list(self.files("/a")), ["img1.jpg"])
 
+    def test_a_part_of_a_jobs_path_is_no_pattern(self):
+        cli = " ".join(self.cluster.command())
+        self.put(b"", "/in/a?.jpg", "/out/ab.png", "/out/ab-1.png", "/out/a?-1.png", "/out/x.tmp")
+        script = (f'n=$(basename "$GFS_PATH" .jpg); {cli} rm -f "/out/$n.png" "/out/$n-*.png" "/out/*.tmp"; '
+                  f'{cli} -c "rm -f /out/$n.png"; {cli} find /out --name "$n.png"')
+        done = self.cluster.cli("consume", "/in", "-n", "1", "--exec", script)
+        self.assertEqual((list(self.files("/out")), done.stdout), (["ab-1.png", "ab.png"], b""))
+        self.assertIn(b"/out/a?.png contains a part of the job's path", done.stderr)
+        self.assertNotIn(b"*.tmp", done.stderr)
+
+    def test_the_paths_of_an_event_are_no_patterns(self):
+        self.put(b"", "/in/?b", "/out/ab")
+        self.cli("mv /in/?b /in/a?")
+        remove = " ".join(self.cluster.command("rm", "-f", '"/out/${GFS_EVENT_PATH##*/}"',
+                                               '"/out/${GFS_EVENT_TARGET##*/}"'))
+        self.cluster.cli("watch", "/in", "--from", "beginning", "--name", "renames", "--kind", "file.renamed",
+                         "-n", "1", "--exec", remove)
+        self.assertEqual(list(self.files("/out")), ["ab"])
+
 
 if __name__ == "__main__":
     mounts.exit_if_impossible()

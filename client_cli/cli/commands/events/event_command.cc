@@ -33,7 +33,8 @@ Result<> EventCommand::run(const bus::Event& event, const std::function<void()>&
     const Environment variables{{"GFS_TRIES", std::to_string(tries)},
                                 {"GFS_JOB", job->text()},
                                 {"GFS_EVENT_KIND", event.kind},
-                                {"GFS_EVENT_PATH", event.path}};
+                                {"GFS_EVENT_PATH", event.path},
+                                {"GFS_EVENT_TARGET", event.target}};
     const Result<int> status = run_shell_job(options_.command, json + "\n", session_.out().streams(), variables);
     if (status && *status == 0) return {};
     if (interrupted()) break;  // the signal may be the reason for the failure

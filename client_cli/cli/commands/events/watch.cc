@@ -186,8 +186,9 @@ const Command kWatch{
         "With --exec, the command runs once for each event, in order, and reads the event\n"
         "as JSON from standard input. The cursor advances only after exit status 0. A\n"
         "failed command is retried after one second, and then after longer delays of up\n"
-        "to five minutes, while later events wait. GFS_EVENT_KIND and GFS_EVENT_PATH\n"
-        "describe the event. GFS_TRIES and GFS_JOB are set as for `consume`.\n"
+        "to five minutes, while later events wait. GFS_EVENT_KIND, GFS_EVENT_PATH and\n"
+        "GFS_EVENT_TARGET describe the event. GFS_TRIES and GFS_JOB are set as for\n"
+        "`consume`.\n"
         "Example: watch /logs --kind chunk.sealed --json",
     .options = {{0, "from", "now|beginning|POSITION",
                  "start now (the default), at the beginning, or after a position that watch printed"},

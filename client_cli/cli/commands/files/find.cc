@@ -4,6 +4,7 @@
 #include "client_cli/cli/commands/attributes/file_mode.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/each_path.h"
+#include "client_cli/cli/commands/operands.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/patterns.h"
 #include "client_cli/cli/transfer/walk.h"
@@ -79,7 +80,7 @@ Result<Bound> age_bound(std::string text) {
 
 Result<Condition> condition_of(Session& session, const Arguments& arguments) {
   Condition condition;
-  condition.names = arguments.values("name");
+  for (const std::string& name : arguments.values("name")) condition.names.push_back(escape_job_paths(session, name));
   condition.type = arguments.value("type");
   if (arguments.has("type") && (condition.type.size() != 1 || !std::string_view("fdlpscb").contains(condition.type)))
     return fail(Code::invalid_argument,
