@@ -157,6 +157,20 @@ class Undelete(ClusterTest):
         self.cli(f"trash restore -f {advice.splitlines()[0]} /a")
         self.assertEqual(self.files("/a"), {"file": b"good"})
 
+    def test_an_age_that_has_passed_the_damage_does_not_bring_it_back(self):
+        self.put(b"good", "/a/db", "/a/file", "/a/tree/file")
+        self.cli("rm -r /a/tree")
+        self.put(b"bad", "/a/db", "/a/db-wal", "/a/file", "/a/file", "/a/tree/file", "/a/tree/new")
+        time.sleep(2)
+        began = time.monotonic()
+        self.cli("trash restore -f --since 1h /a")
+        for _ in range(2):
+            age = int(1000 * (time.monotonic() - began)) + 1000
+            self.assertIn(b"run this again with --since", self.cli(f"trash restore -f --since {age}ms /a").stderr)
+            self.assertEqual(self.cli("cat /a/db /a/file /a/tree/file").stdout, (HEADER + b"good") * 3)
+            self.assertEqual(self.cli("ls /a").stdout.split(), [b"db", b"file", b"tree"])
+            self.assertEqual(list(self.files("/a/tree")), ["file"])
+
     def test_files_return_into_moved_and_nested_trees(self):
         self.put(b"", "/a/file", "/b/in/file", "/b/in/other")
         self.cluster.cli(stdin=b"rm -r /a\ntrash restore /a /check\nmv /check /a\nrm /a/file\n")

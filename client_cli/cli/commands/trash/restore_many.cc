@@ -148,9 +148,7 @@ void warn_of_unfinished(Session& session, const ChosenItems& selection) {
 // Returns the number of journals that stayed in the trash.
 std::uint64_t warn_of_items(Session& session, const ChosenItems& selection, bool replace) {
   std::uint64_t misfits = 0;
-  WallMs reverted = INT64_MAX;
   for (const auto& [place, chosen] : selection) {
-    if (chosen.is_back && chosen.reverts_ms != 0) reverted = std::min(reverted, chosen.reverts_ms);
     if (chosen.is_undone && !chosen.is_back && chosen.returned_ms == 0)
       session.warn(fmt::format("{} was left as it is, because its item was restored under another name", chosen.path));
     if (chosen.type == FileType::directory && chosen.files > 0 && !chosen.is_back && !chosen.is_superseded && !replace)
@@ -164,11 +162,19 @@ std::uint64_t warn_of_items(Session& session, const ChosenItems& selection, bool
     ++misfits;
     session.warn(fmt::format("{} stays in the trash, because it does not belong to the present database", chosen.path));
   }
-  if (reverted != INT64_MAX)
-    session.warn(
-        fmt::format("this has reverted an earlier undelete; if you meant to repeat it, run this again with --since {}",
-                    format_wall(reverted)));
   return misfits;
+}
+
+void warn_of_earlier_run(Session& session, const ChosenItems& selection, Since since) {
+  WallMs earliest = INT64_MAX;
+  for (const auto& [place, chosen] : selection) {
+    if (chosen.earlier_run_ms != 0 && (since.is_age || chosen.is_back))
+      earliest = std::min(earliest, chosen.earlier_run_ms);
+  }
+  if (earliest == INT64_MAX) return;
+  session.warn(fmt::format("{} an earlier undelete; if you meant to repeat it, run this again with --since {}",
+                           since.is_age ? "only a UTC time, and not an age, reverts" : "this has reverted",
+                           format_wall(earliest)));
 }
 
 }  // namespace
@@ -198,6 +204,7 @@ Result<int> restore_many(Session& session, const Arguments& arguments) {
     if (Result<> whole = restore_companions(session, top, top.path); !whole) return fail(std::move(whole));
   }
   const std::uint64_t misfits = warn_of_items(session, *selection, arguments.has("force"));
+  if (since) warn_of_earlier_run(session, *selection, *since);
   const std::uint64_t skipped = done.halted() ? 0 : selection->size() - done.files - done.failed;
   if (session.out().json()) {
     session.out().object({{"path", *root}, {"restored", done.files}, {"skipped", skipped}});

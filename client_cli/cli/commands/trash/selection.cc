@@ -14,6 +14,11 @@ namespace {
 
 bool was_undeleted(const TrashItem& item) { return item.restored.value != 0; }
 
+// Whether the item left the path while the undeleted one was in the trash, or to make way for it.
+bool has_overruled(const TrashItem& undelete, const TrashItem& item) {
+  return undelete.removed_ms < item.removed_ms && item.removed_ms <= undelete.changed_ms;
+}
+
 // Whether a directory above the item was in the trash when the item was removed. The item then comes from a new directory
 // with that path.
 bool is_of_later_directory(const ChosenItems& selection, const TrashItem& item) {
@@ -128,7 +133,13 @@ Result<ChosenItems> select_items(Session& session, const std::string& root, std:
     if (since) std::erase_if(items, [&](const TrashItem& item) { return is_of_later_directory(selection, item); });
     if (items.empty()) continue;
     std::ranges::sort(items, {}, [](const TrashItem& item) { return std::pair(item.removed_ms, item.item); });
+    const auto undelete = last_undeletes.find(place.second);
+    const bool is_overruled =
+        since && undelete != last_undeletes.end() && has_overruled(undelete->second, items.front());
+    // An age means a later time in each run, so only a fixed time can ask to revert an undelete.
+    if (is_overruled && since->is_age) items.insert(items.begin(), undelete->second);
     ChosenItem& chosen = selection[place] = since ? choose_earliest(items) : choose_latest(items);
+    if (is_overruled) chosen.earlier_run_ms = undelete->second.removed_ms + wall_ahead;
     for (std::string at = chosen.path; at != "/" && !chosen.is_superseded; at = parent_of(at))
       chosen.is_superseded = returns.contains(at) && returns[at] >= chosen.removed_ms;
     const ChosenItem* database = main_item_of(selection, chosen.path);
@@ -136,10 +147,6 @@ Result<ChosenItems> select_items(Session& session, const std::string& root, std:
     if (const auto back = last_undeletes.find(main_file_of(chosen.path).value_or(""));
         back != last_undeletes.end() && (database == nullptr || database->is_undone || database->is_superseded))
       pair_with_returned(chosen, back->second, std::move(items));
-    if (const auto back = last_undeletes.find(chosen.path); since && back != last_undeletes.end() &&
-                                                            back->second.removed_ms < chosen.left_ms &&
-                                                            chosen.left_ms <= back->second.changed_ms)
-      chosen.reverts_ms = back->second.removed_ms + wall_ahead;
   }
   std::erase_if(selection, [&](const auto& one) { return !is_at_or_below(one.second.path, root); });
   relate_to_trees(selection, !since);

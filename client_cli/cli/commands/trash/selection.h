@@ -25,7 +25,7 @@ struct ChosenItem : TrashItem {
   bool is_superseded = false;                       // by a later version, so it is restored only if its path is missing
   const ChosenItem* nearest_tree = nullptr;         // of the chosen trees above it
   InodeId later_tree = {};                          // with the path of this empty directory
-  WallMs reverts_ms = 0;        // if an undelete displaced it: the wall-clock time at which that item had been removed
+  WallMs earlier_run_ms = 0;    // if an undelete went further back than --since: the wall-clock time of that removal
   bool is_left_behind = false;  // its database is back from an earlier run
   bool is_replacing = false;    // its path may be empty, with the displaced entry as its latest item
   bool is_back = false;
