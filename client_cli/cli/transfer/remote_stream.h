@@ -18,7 +18,7 @@ namespace gfs::cli {
 
 class RemoteReader {
  public:
-  // `warns`: at the end, if the bytes may not be of one version.
+  // `warns`: at the end, if the bytes may not be of one version. If the file has changed meanwhile, next() fails there.
   explicit RemoteReader(Session& session, bool warns = false) : session_(session), warns_(warns) {}
   ~RemoteReader();
 

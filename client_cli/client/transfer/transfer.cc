@@ -104,7 +104,9 @@ Task<Moved> copy_remote(Filesystem& filesystem, std::string path, Target& target
   const auto next = [&] { return lost != nullptr ? salvage.next() : reader.next(); };
   Moved moved = co_await copy_pieces(next, target, std::move(to), progress);
   if (!salvage.lost.empty()) (*lost)[path] = std::move(salvage.lost);
-  moved.warning = co_await version.warning();
+  const Result<std::string> warning = co_await version.warning().outcome();
+  if (!warning) moved.doubt = kChangedWhileRead;
+  moved.warning = warning.value_or("");
   if (file->in_doubt()) moved.warning = "was copied as of its last sync; any later writes are unreachable or lost";
   co_return moved;
 }

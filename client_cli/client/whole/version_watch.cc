@@ -17,10 +17,11 @@ Task<std::string> VersionWatch::warning() {
   if (!watching_) co_return std::string(file_.info().incomplete && !file_.info().appends ? kWasWritten : "");
   const Result<> same = co_await in_one_try(reader_.confirm()).outcome();
   if (!same && same.error().code != Code::conflict) co_return std::string(kUnchecked);
+  co_await Result<>(same);
   const bus::MountLook::Reply& found = reader_.found();
   const bool is_whole = found.record.appends ? !is_being_rewritten(found.writes)
                                              : !found.writes.being_written && found.record.size == file_.size();
-  co_return std::string(same && is_whole ? "" : kWasWritten);
+  co_return std::string(is_whole ? "" : kWasWritten);
 }
 
 Task<> VersionWatch::in_one_try(Task<> request) {

@@ -1,6 +1,6 @@
-// VersionWatch: for a command that reads a file in any state, and only warns if it may not have got one version.
+// VersionWatch: for a command that reads a file in any state, and reports if it may not have got one version.
 //
-// It never fails, because a shadow or an older master may be answering. Used on the Filesystem's thread.
+// It needs no answer, because a shadow or an older master may be serving. Used on the Filesystem's thread.
 #pragma once
 
 #include "client_cli/client/whole/version_reader.h"
@@ -19,6 +19,7 @@ class VersionWatch {
   // Call this before the first read. The file is kept from then on, even if it is removed.
   Task<> begin();
   // Call this after the last one. Returns the words that follow the file's name in a warning, or nothing.
+  // conflict: the file has changed during the read, other than by growing.
   Task<std::string> warning();
 
  private:

@@ -1,6 +1,7 @@
 """GET, `get` and `cp` of a file that changes meanwhile."""
 
 import os
+import subprocess
 import time
 import unittest
 from pathlib import Path
@@ -50,6 +51,26 @@ class Written(BucketCase):
             file.write(b"w")
         self.assertEqual(self.request("GET", "a").body, b"new")
         self.assertEqual(self.cluster.cli("get", self.top + "/a", "-").stderr, b"")
+
+    def test_get_fails_if_the_file_is_overwritten_meanwhile(self):
+        self.file.write_bytes(bytes(16 * MIB))
+        with self.file.open("r+b", buffering=0) as file:
+            for _ in range(2):  # the second time, the writer has a claim already
+                with self.cluster.cli_start("get", self.top + "/a", "-", stdout=subprocess.PIPE) as get:
+                    get.stdout.peek()
+                    file.write(b"new")
+                    os.fsync(file)
+                    self.assertIn(b"changed while", get.communicate()[1])
+                self.assertEqual(get.returncode, 4)
+
+    def test_a_copy_of_a_file_that_keeps_being_overwritten_is_partly_done(self):
+        self.file.write_bytes(bytes(16 * MIB))
+        for verb, to in ("get", f"{self.work}/a"), ("cp", self.top + "/b"):
+            with self.cluster.cli_start(verb, self.top + "/a", to) as copy:
+                while copy.poll() is None:
+                    with self.file.open("r+b") as file:
+                        file.write(b"new")
+            self.assertEqual(copy.returncode, 7)
 
     def test_a_recording_is_served_as_incomplete(self):
         with self.file.open("wb", buffering=0) as file:
