@@ -31,6 +31,7 @@ std::unique_ptr<Chunk> chunk_of(const ChunkMeta& meta) {
   chunk->sealed = meta.sealed;
   chunk->suspect = meta.suspect;
   chunk->appended = !meta.records.empty();
+  chunk->skipped.note_unknown_writes();
   chunk->name_durable = meta.length > 0;  // an empty chunk may have no data file yet
   chunk->lsn = chunk->meta_lsn = chunk->committed_lsn = chunk->data_synced_lsn = chunk->mark_after = meta.lsn;
   return chunk;

@@ -147,6 +147,7 @@ Task<bus::ReplicaState> ChunkForks::fork_into(Chunk* chunk, ForkSource source) {
   if (fork && !still) fork = fail(std::move(still).error());
   Result<> begun = fork ? co_await begin_as(chunk, std::move(*fork), std::move(records)).outcome()
                         : Result<>(fail(std::move(fork).error()));
+  if (begun) chunk->skipped = is_whole ? from->skipped : SkippedRanges();
   if (begun && is_whole) core_.evicted.note_forked(source.handle, handle);
   if (!begun && chunk->version.value == 0 && !core_.broken && !core_.journal.end_in_doubt()) {
     std::string path = fork_path(handle);

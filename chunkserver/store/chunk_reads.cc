@@ -27,7 +27,7 @@ Task<ReadBytes> ChunkReads::read(ChunkHandle handle, std::uint64_t offset, std::
     out.version = chunk->version;
     if (offset >= out.length || size == 0) co_return out;
     const std::uint64_t wanted = std::min(size, out.length - offset);
-    if (!chunk->appended) out.unsettled = chunk->skipped.unsettled(offset, offset + wanted, core_.executor.now());
+    const SkippedRanges skipped = chunk->skipped;  // a write may fill a range after its zeros have been read
     const auto first = static_cast<std::uint32_t>(offset / kBlockSize);
     const auto last = static_cast<std::uint32_t>((offset + wanted - 1) / kBlockSize);
     const std::uint64_t begin = std::uint64_t{first} * kBlockSize;
@@ -36,6 +36,7 @@ Task<ReadBytes> ChunkReads::read(ChunkHandle handle, std::uint64_t offset, std::
     if (blocks.length < out.length) continue;  // truncated meanwhile
     out.version = chunk->version;              // never older than the bytes
     out.bytes = blocks.bytes.slice(offset - begin, wanted);
+    if (!chunk->appended) out.unsettled = skipped.unsettled(offset, out.bytes.view(), opened_, core_.executor.now());
     for (const Piece& piece : pieces_of(offset, wanted)) {
       const bool whole = piece.begin == 0 && piece.size == bytes_in_block(blocks.length, piece.block);
       out.checksums.push_back(whole ? blocks.checksums[piece.block - first]

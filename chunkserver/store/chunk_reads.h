@@ -80,6 +80,7 @@ class ChunkReads {
  private:
   StoreCore& core_;
   ChunkRegistry& chunks_;
+  const Instant opened_ = core_.executor.now();
 };
 
 }  // namespace gfs::chunkserver

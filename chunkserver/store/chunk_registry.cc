@@ -238,6 +238,7 @@ void ChunkRegistry::commit_install(Chunk* chunk, const InstallRecord& install, A
   chunk->damaged = chunk->distrusted = false;
   chunk->checksums = install.checksums;
   chunk->holes = {};
+  chunk->skipped.note_unknown_writes(core_.executor.now());
   if (chunk->records != records) core_.evicted.forget(chunk->handle);
   chunk->records = std::move(records);
   chunk->appended = !chunk->records.empty();

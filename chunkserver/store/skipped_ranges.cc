@@ -19,7 +19,11 @@ void SkippedRanges::note_write(std::uint64_t offset, std::uint64_t size, std::ui
   keep({length, offset, now + kKept});
 }
 
-std::uint64_t SkippedRanges::unsettled(std::uint64_t offset, std::uint64_t end, Instant now) const {
+std::uint64_t SkippedRanges::unsettled(std::uint64_t offset, std::string_view bytes, Instant store_opened,
+                                       Instant now) const {
+  if (unknown_before_ && now < std::max(*unknown_before_, store_opened) + kKept)
+    return bytes.size() - std::min(bytes.find('\0'), bytes.size());
+  const std::uint64_t end = offset + bytes.size();
   for (const Range& range : ranges_) {
     if (range.until > now && range.end > offset && range.begin < end) return end - std::max(range.begin, offset);
   }

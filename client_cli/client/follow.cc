@@ -68,6 +68,7 @@ Task<> Follower::begin() {
     info = co_await filesystem_.stat_at_master(path_);
   } while (info.inode != file->info().inode);  // replaced in between
   position_ = now.next;
+  opened_ = filesystem_.executor().now();
   file_ = std::static_pointer_cast<OpenFile>(std::move(file));  // every File of a Filesystem is one
   // The offset is from before a truncation, a power cut or a restore.
   if (at_ > file_->size() && !file_->in_doubt()) cut_to_ = file_->size();
@@ -195,10 +196,12 @@ Task<Bytes> Follower::read_kept() {
     }
     if (!now.chunk_behind || got.in_doubt) co_return Bytes();
     // Writes to this chunk may still be in flight although later chunks have bytes: a writer has several writes in
-    // flight, each for at most an operation's deadline. This does not apply if the file had later chunks at open().
+    // flight, each for at most an operation's deadline. Chunks that the file had at open() share one such wait,
+    // and need none if its writer had closed it.
     const std::uint64_t next = (at.index + std::uint64_t{1}) * chunk_size();
-    if (!got.sealed && file_->size() < next + chunk_size()) {
-      if (gap_ == Instant::max()) gap_ = context.executor.now() + context.settings.deadline;
+    const bool is_old = file_->size() >= next + chunk_size();
+    if (!got.sealed && (!is_old || file_->info().incomplete)) {
+      if (gap_ == Instant::max()) gap_ = (is_old ? opened_ : context.executor.now()) + context.settings.deadline;
       if (context.executor.now() < gap_) co_return Bytes();
     }
     PROBE("a follower passed over a gap");

@@ -96,6 +96,7 @@ class Follower {
   // Set once.
   Filesystem& filesystem_;
   std::shared_ptr<OpenFile> file_;  // after begin()
+  Instant opened_;
 
   // State.
   std::string path_;

@@ -21,7 +21,7 @@ Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std:
   for (Backoff backoff;;) {
     ReadResult got = co_await read_committed(at, offset, size, deadline);
     const auto fill = [&got](std::uint64_t to) {
-      if (got.unsettled > 0) got.unsettled += to - got.bytes.size();
+      got.filled += to - got.bytes.size();
       got.bytes = extended(std::move(got.bytes), to);
     };
     if (got.kind == ReadResult::Kind::hole || (!got.sealed && MUTANT("missing_bytes_are_zeros"))) fill(size);

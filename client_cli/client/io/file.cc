@@ -169,7 +169,9 @@ Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps 
   if (got.completion) leg.arrived(*got.completion, advanced_);
   if (reading_.is_congested()) context_.replicas.note_congestion(advanced_);
   in_doubt_ = in_doubt_ || got.in_doubt;
-  if (got.unsettled > 0) first_unsettled_ = std::min(first_unsettled_, offset + got.bytes.size() - got.unsettled);
+  // No server knows of a write that is on its way to the end of a chunk.
+  if (got.unsettled > 0 || (got.filled > 0 && info_.incomplete))
+    first_unsettled_ = std::min(first_unsettled_, offset + got.bytes.size() - got.filled - got.unsettled);
   if (got.kind == ReadResult::Kind::gap)
     co_return gaps == Gaps::zeros ? extended(std::move(got.bytes), size) : std::move(got.bytes);
   const bool may_be_loss = got.loss_stamp > std::max(loss_stamp_, bus::stamp_of(1, 0));

@@ -32,6 +32,7 @@ struct ReadResult {
   bus::Stamp loss_stamp = 0;                        // of the file, if read_filled() has found its end
   std::optional<Pace::Completion> completion = {};  // if a replica was asked
   std::uint64_t unsettled = 0;                      // as in bus::ReadChunk
+  std::uint64_t filled = 0;                         // the zeros that read_filled() has added
 };
 
 // Returns the length below which a replica has lost bytes. For a packed file, it counts from the start of the file.
