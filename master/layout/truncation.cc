@@ -18,8 +18,16 @@ constexpr int kRoundsMax = 8;
 constexpr std::size_t kReleasesAtOnce = 64;
 constexpr Duration kLook = 10ms, kTurnTime = 5s;
 
+// The id under which the log remembers the first step of a long truncation, while the request itself has no result yet.
+RequestId first_step_of(RequestId request) {
+  if (!request.client.nil()) request.client.bytes.front() ^= 0xff;
+  return request;
+}
+
 // Returns the file that an earlier attempt of this request has left unfinished, or 0.
 InodeId file_cut_by(const MasterState& state, RequestId request) {
+  if (const ClientSessions::Record* step = state.sessions().find(first_step_of(request)); step && step->decision.ok())
+    return step->decision.info.inode;
   for (const auto& [file, cut] : state.cuts().all()) {
     if (!request.client.nil() && cut.request == request) return file;
   }
@@ -106,7 +114,8 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
     }
     if (op.inode.value != 0) {
       begun = begun || lost_chunks(op.inode, ask.size).size() > settings_.cut_max;
-      Result<std::vector<EndedChunk>> ended = co_await end_lost_chunks(op.path, op.inode, ask.size).outcome();
+      Result<std::vector<EndedChunk>> ended =
+          co_await end_lost_chunks(op.path, op.inode, ask.size, caller.request).outcome();
       if (!ended) {
         PROBE("a chunk that a cut takes away could not be ended at the first try");
         why = ended.error().text();
@@ -232,7 +241,8 @@ std::vector<ChunkHandle> Truncation::lost_chunks(InodeId file, std::uint64_t siz
   return state_.chunks().range(file, static_cast<std::uint32_t>(first), kChunksMax);
 }
 
-Task<std::vector<EndedChunk>> Truncation::end_lost_chunks(std::string path, InodeId file, std::uint64_t size) {
+Task<std::vector<EndedChunk>> Truncation::end_lost_chunks(std::string path, InodeId file, std::uint64_t size,
+                                                          RequestId request) {
   while (true) {
     std::vector<ChunkHandle> last = lost_chunks(file, size);
     const bool all = last.size() <= settings_.cut_max;
@@ -252,7 +262,8 @@ Task<std::vector<EndedChunk>> Truncation::end_lost_chunks(std::string path, Inod
     step.size = first->index * state_.chunk_size();
     step.ended = std::move(ended);
     step.partly = true;
-    (void)co_await journal_.commit(std::move(step));
+    const RequestId id = first_step_of(request);
+    (void)co_await journal_.commit(std::move(step), state_.repeated({id, 0, 0}) ? RequestId{} : id);
   }
 }
 

@@ -113,8 +113,9 @@ class Truncation {
   // The chunks that the file loses with a cut to `size`.
   std::vector<ChunkHandle> lost_chunks(InodeId file, std::uint64_t size) const;
   // Ends them all; the log drops the last ones already where there are more than `cut_max`. unavailable: a primary
-  // does not answer.
-  Task<std::vector<EndedChunk>> end_lost_chunks(std::string path, InodeId file, std::uint64_t size);
+  // does not answer. The first such step binds the retries of `request` to this file.
+  Task<std::vector<EndedChunk>> end_lost_chunks(std::string path, InodeId file, std::uint64_t size,
+                                                RequestId request = {});
   Task<> end_all(std::vector<ChunkHandle> handles);
   Task<> end(ChunkHandle handle);
 

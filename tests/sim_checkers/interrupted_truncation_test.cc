@@ -80,6 +80,7 @@ struct InterruptedTruncation : ClusterTest {
       SCOPED_TRACE(fmt::format("after {} us, {} a failover", to_us(delay), fails_over ? "with" : "without"));
       path = fmt::format("/f{}", ++files);
       fill();
+      const std::size_t whole = get(path).value().size();
       ASSERT_TRUE(put(path + ".new", std::string(2 * kKept, 'n')));
       TaskGroup client;
       client.spawn(filesystem->truncate(path, kKept));
@@ -90,7 +91,10 @@ struct InterruptedTruncation : ClusterTest {
       ASSERT_TRUE(world.run_until([&] { return client.empty(); }, 60s));
       world.run_for(5s);
       const std::vector<client::FileInfo> all = must(filesystem->list("/"));
-      const auto is_cut = [&](const auto& file) { return get(file.path).value().size() == kKept; };
+      const auto is_cut = [&](const auto& file) {
+        const std::size_t size = get(file.path).value().size();
+        return size != whole && size != 2 * kKept;
+      };
       ASSERT_LE(std::ranges::count_if(all, is_cut), 1);
       for (const client::FileInfo& file : all) must(filesystem->remove_now(file.path));
     }
@@ -222,6 +226,12 @@ TEST_F(InterruptedTruncation, ByARotationCutsOnlyOneFile) {
 
 TEST_F(InterruptedTruncation, ByARotationCutsOnlyOneFileIfItsSizeIsNotLogged) {
   sweep_rotations([this] { append_without_sync(); }, true);
+}
+
+TEST_F(InterruptedTruncation, InStepsByARotationCutsOnlyOneFile) {
+  plan.cut_max = 1;
+  restart_master();
+  sweep_rotations([this] { ASSERT_TRUE(put(path, std::string(4 * kChunk, 'w'))); }, true);
 }
 
 TEST_F(InterruptedTruncation, OfBytesBeyondTheLoggedSize) {
