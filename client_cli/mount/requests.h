@@ -58,6 +58,7 @@ struct WriteMode {
   bool drops_privileges = false;               // it clears the set-user-ID and set-group-ID bits
   std::optional<ThreadId> split_by = {};       // the kernel may send the rest of this thread's append separately
   bool mapped = false;                         // the kernel writes back the pages of a shared mapping
+  ThreadId thread = 0;
 };
 
 enum class RenameMode : std::uint8_t { replace, no_replace, exchange };

@@ -79,6 +79,7 @@ Status Volume::Parts::status_of(const Node& node) const {
   if (const std::shared_ptr<OpenFiles::Shared> shared = files.find(record.inode)) {
     shared->file.show_in(record);
     if (shared->needs_measuring()) valid = std::min(valid, shared->file.view().measured_for());
+    if (shared->has_unreported_failure()) valid = {};  // the writer's fstat() must reach this mount
   }
   return mount::status_of(node.id, record, settings.owner, valid);
 }
@@ -231,6 +232,7 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
     co_await shared->file.view().update();
     co_await shared->file.view().measure();
   }
+  if (shared) co_await shared->check_status(thread);
   const Status status = parts.show(*found, thread);
   if (!parts.kernel.is_growing(node)) co_return status;
   if (shared) co_await parts.sizes.raise(shared.get());  // the kernel discards this reply

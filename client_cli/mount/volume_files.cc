@@ -53,6 +53,12 @@ class MappedWriteGuard {
 
 bool has_writer(const std::shared_ptr<OpenFiles::Shared>& file) { return file && file->writers > 0; }
 
+// Passes on the result of a write or a sync.
+Result<> reported(OpenFiles::Shared* shared, HandleId handle, Result<> result) {
+  if (!result) shared->unconfirmed.note_reported(handle);
+  return result;
+}
+
 Task<> change_file(OpenFiles::Shared* shared, StatusChange change) {
   if (change.size) co_await shared->file.resize(*change.size);
   shared->file.change(change);
@@ -237,6 +243,7 @@ Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t si
   Bytes bytes = co_await std::move(reading);
   if (direct) co_await open->shared->check_indexed_writes();
   if (open->writes) co_await open->shared->file.check_refusals(open->failures);
+  co_await open->shared->check_read(handle, direct);
   parts_->connection.counters.bytes_read += bytes.size();
   open->shared->has_pages = true;
   co_return bytes;
@@ -276,8 +283,16 @@ Task<> Volume::write(HandleId handle, std::uint64_t offset, std::string bytes, W
   if (!mode.appends) file.wal_index().note_write(offset, bytes);  // even if the write fails
   std::optional<MappedWriteGuard> guard;
   if (mode.mapped) guard.emplace(parts_->files, *open);
+  UnconfirmedWrites& unconfirmed = open->shared->unconfirmed;
+  if (file.clean()) unconfirmed.note_synced(file.failures());
+  const bool overwrites = !mode.appends && offset < file.size();
   Result<> written = co_await parts_->write(open, offset, std::move(bytes), mode).outcome();
   if (guard) guard->end(written);
+  // Mappings and SQLite's WAL index have their own rules.
+  if (!mode.mapped && !file.wal_index().is_attached()) {
+    co_await reported(open->shared.get(), handle, written);
+    if (!mode.syncs_data) unconfirmed.note_write(handle, mode.thread, overwrites, file.failures());
+  }
   co_await std::move(written);
   file.indexed_writes().note_written(handle, file.failures(), file.size());
 }
@@ -356,9 +371,10 @@ Task<> Volume::sync(HandleId handle, bool data_only) {
   const std::uint64_t covered = shared.accepted_writes;
   shared.file.end_write();
   shared.file.indexed_writes().note_call(handle);
-  co_await shared.file.commit(data_only ? File::Commit::data : File::Commit::all);
-  co_await open->check();
+  const Result<> synced = co_await shared.file.commit(data_only ? File::Commit::data : File::Commit::all).outcome();
+  co_await reported(&shared, handle, synced ? open->check() : synced);
   if (covered != shared.accepted_writes) co_return;
+  shared.unconfirmed.note_synced(shared.file.failures());
   shared.file.indexed_writes().clear();
   shared.mapped_writes.note_synced(shared.file.failures());
 }

@@ -33,6 +33,12 @@ struct LostWrites : MountFixture {
     }
     FAIL() << "no write was lost";
   }
+  // The mount learns of the quota only when it sends the write.
+  void lose_write_in_background(std::uint64_t at) {
+    ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 1}), 60s));
+    ASSERT_TRUE(world.run(file->write(at, page), 60s));
+    world.run_for(5s);
+  }
   OpenFile open(std::string name) { return world.run(calls().open(std::move(name), Access::create), 60s).value(); }
   void lock(Descriptor& index, std::uint64_t byte, bool unlock = false) {
     ASSERT_TRUE(world.run(index.lock({.lock = {.begin = byte, .end = byte + 1}, .unlock = unlock}), 60s));
@@ -168,6 +174,27 @@ TEST_F(LostWrites, AWriterOfAnUnlockedFileCannotReadPastAFence) {
   EXPECT_FALSE(world.run(process->volume.read(log->handle(), 0, kPageSize), 60s));
   EXPECT_FALSE(world.run(log->close(), 60s));
   EXPECT_TRUE(world.run(calls().read_file("log"), 60s));
+}
+
+TEST_F(LostWrites, AWriterSeesNoSizeWithoutItsFailedWrite) {
+  file = open("file");
+  const OpenFile other = open("file");
+  lose_write_in_background(0);
+  EXPECT_EQ(world.run(other->status(), 60s).value().size, 0U);
+  EXPECT_FALSE(world.run(file->status(), 60s));
+  EXPECT_TRUE(world.run(calls().read_file("file"), 60s));
+  EXPECT_FALSE(world.run(file->sync(), 60s));
+  EXPECT_EQ(world.run(file->status(), 60s).value().size, 0U);
+}
+
+TEST_F(LostWrites, AnotherReaderCachesNoPageWithoutAFailedOverwrite) {
+  ASSERT_TRUE(world.run(create("file"), 60s));
+  const OpenFile other = open("file");
+  lose_write_in_background(offset);
+  EXPECT_FALSE(world.run(other->read(offset, kPageSize), 60s));
+  EXPECT_FALSE(world.run(file->read(offset, kPageSize), 60s));
+  EXPECT_FALSE(world.run(file->sync(), 60s));
+  EXPECT_TRUE(world.run(other->read(offset, kPageSize), 60s));
 }
 
 TEST_F(LostWrites, PagesThatAFencedHandleRefusesAreLostForLaterWriters) {

@@ -24,6 +24,11 @@ bool is_finished(const OpenFiles::Shared& shared, bool was_author) {
   return was_author ? shared.authors == 0 : shared.writers == 0;
 }
 
+// This is not EIO for the same reason as in check_indexed_writes().
+Result<> unreported_failure() {
+  return fail(Code::stale_version, "a write to this file has failed; its next write, sync or close gives the reason");
+}
+
 }  // namespace
 
 OpenFiles::Shared::Shared(Services& services, Node& its_node)
@@ -46,6 +51,23 @@ Result<> OpenFiles::Shared::check_indexed_writes() {
   if (!file.indexed_writes().may_be_lost(file.failures())) return {};
   // SQLite would report EIO as a corrupt database, which an application might then delete.
   return fail(Code::stale_version, "a write to this SQLite database has failed; close its files in all programs first");
+}
+
+Result<> OpenFiles::Shared::check_read(HandleId handle, bool direct) const {
+  const auto concerns = [&](HandleId its, const auto& writer) {
+    return its == handle || (!direct && writer.has_overwritten);
+  };
+  return unconfirmed.has_lost(file.failures(), concerns) ? unreported_failure() : Result<>();
+}
+
+Result<> OpenFiles::Shared::check_status(ThreadId thread) {
+  if (!check_indexed_writes()) return {};  // such a file keeps its size
+  const auto concerns = [thread](HandleId, const auto& writer) { return writer.thread == thread; };
+  return unconfirmed.has_lost(file.failures(), concerns) ? unreported_failure() : Result<>();
+}
+
+bool OpenFiles::Shared::has_unreported_failure() const {
+  return unconfirmed.has_lost(file.failures(), [](HandleId, const auto&) { return true; });
 }
 
 Result<> OpenFiles::Handle::check() const {
@@ -72,6 +94,7 @@ bool OpenFiles::release(HandleId id) {
   if (found == handles_.end()) return false;
   const std::shared_ptr<Shared> shared = found->second->shared;
   --shared->handles;
+  shared->unconfirmed.note_reported(id);
   if (found->second->writes) --shared->writers;
   if (found->second->writes) shared->mapped_writes.note_released(found->second->failures);
   const bool was_author = found->second->is_author;

@@ -12,6 +12,7 @@
 
 #include "client_cli/mount/files/file_locks.h"
 #include "client_cli/mount/files/mapped_writes.h"
+#include "client_cli/mount/files/unconfirmed_writes.h"
 
 namespace gfs::mount {
 
@@ -29,12 +30,17 @@ class OpenFiles {
     Result<> check_mappings();
     // Once it has failed, it fails until the last handle is released.
     Result<> check_indexed_writes();
+    // These fail while the caller would see the file without a write whose failure has not been reported yet.
+    Result<> check_read(HandleId handle, bool direct) const;
+    Result<> check_status(ThreadId thread);
+    bool has_unreported_failure() const;
 
     NodeTable& nodes;
     Node& node;
     File file;
     FileLocks locks;
     MappedWrites mapped_writes;
+    UnconfirmedWrites unconfirmed;
     InodeId database, wal;  // if this file is their WAL index
     std::size_t handles = 0, writers = 0;
     std::size_t authors = 0;         // the handles that have written, other than by appending

@@ -240,7 +240,8 @@ void on_write(fuse_req_t req, fuse_ino_t node, const char* data, std::size_t siz
                  .syncs_data = (file->flags & O_DSYNC) != 0,
                  .syncs_all = (file->flags & O_SYNC) == O_SYNC,
                  .drops_privileges = caller->uid != 0,
-                 .mapped = file->writepage != 0};
+                 .mapped = file->writepage != 0,
+                 .thread = thread_of(req)};
   // If fcntl() has set O_APPEND, the write passes the page cache. The kernel then ends a request after a partial page.
   const auto page = static_cast<std::size_t>(getpagesize());
   if (mode.appends && !mode.direct && size < page && (offset + size) % page == 0) mode.split_by = caller->pid;

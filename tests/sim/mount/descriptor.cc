@@ -106,7 +106,7 @@ Task<> Descriptor::write(std::uint64_t offset, std::string bytes) {
     if (size == kPageSize || written.contains(start))
       written[start].replace(from - start, size, bytes, from - offset, size);
   }
-  co_await volume().write(handle_, offset, std::move(bytes));
+  co_await volume().write(handle_, offset, std::move(bytes), {.thread = thread_});
   if (inode_->page_drops == drops) inode_->pages.merge(written);
   calls_.kernel_.set_size(*inode_, std::max(inode_->status.size, end));
   inode_->until = {};
@@ -125,7 +125,8 @@ Task<OpenFile> Descriptor::reopen() {
 Task<> Descriptor::append(std::string bytes) {
   const Semaphore::Held held = co_await inode_->lock.take(kExclusive);
   const std::uint64_t end = inode_->status.size + bytes.size();
-  co_await volume().write(handle_, inode_->status.size, std::move(bytes), {.appends = true, .direct = true});
+  co_await volume().write(handle_, inode_->status.size, std::move(bytes),
+                          {.appends = true, .direct = true, .thread = thread_});
   calls_.kernel_.set_size(*inode_, std::max(inode_->status.size, end));
   inode_->until = {};
 }
