@@ -6,6 +6,8 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/backup/changed_copies.h"
+#include "master/backup/newer_replicas.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {
@@ -51,9 +53,12 @@ Task<> ReplicaSearch::run() {
     const bool enough = restores_.enough_reported(executor.now());
     const bool searched = co_await search_servers();
     (void)co_await log_doubts().outcome();
+    (void)co_await keep_newer_replicas().outcome();
     if (!restores_.awaits_search() || !enough || (!searched && ++failures < kSearchAttemptsMax)) continue;
     if (!co_await journals_.set_aside().outcome()) continue;
     if (!co_await adopt_copies().outcome() || !co_await repeat_truncations().outcome()) continue;
+    doubt_changed_copies();
+    if (!co_await log_doubts().outcome()) continue;
     if (!co_await objects_.drop_outdated(change_stamps_).outcome()) continue;
     if (!co_await overwrites_.log_changes(change_stamps_).outcome()) continue;
     change_stamps_.clear();
@@ -111,6 +116,9 @@ Task<> ReplicaSearch::read_origins(ServerId server) {
   servers_.find(server)->holdings.walk({}, [&](ChunkHandle handle, const Held& held) {
     if (!is_of_earlier_epoch(state_.epoch(), handle)) return false;
     const std::optional<Chunk> known = state_.chunks().find(handle);
+    if (known && known->references > 1 && held.version > known->configuration.version && !has_settled_ &&
+        state_.restored().is_unsettled() && restores_.is_old(handle, *known))
+      renewed_[handle] = std::max<std::uint64_t>(renewed_[handle], held.length);
     if (!known || held.version > known->configuration.settled || restores_.is_short(*known, held.length) ||
         objects_.has_chunk(handle))
       handles.push_back(handle);
@@ -137,14 +145,20 @@ Task<> ReplicaSearch::read_marks(ServerId server) {
 }
 
 void ReplicaSearch::compare(const bus::ReportChunks& page) {
-  const std::map<ChunkHandle, Version>& chosen = state_.restored().chosen();
   for (const auto& held : page.chunks) {
-    const auto found = chosen.find(held.handle);
-    if (found == chosen.end() || held.version <= found->second ||
-        is_of_epoch(state_.epoch(), held.handle, held.version))
-      continue;
-    if (const std::optional<Chunk> chunk = state_.chunks().find(held.handle))
-      note_outdated(chunk->inode, held.handle, page.server);
+    if (!is_newer_than_chosen(state_, held.handle, held.version)) continue;
+    const std::optional<Chunk> chunk = state_.chunks().find(held.handle);
+    if (!chunk) continue;
+    note_outdated(chunk->inode, held.handle, page.server);
+    newer_.emplace(page.server, held.handle);
+  }
+}
+
+Task<> ReplicaSearch::keep_newer_replicas() {
+  while (!newer_.empty()) {
+    const auto [server, handle] = *newer_.begin();
+    co_await keep_newer_replica(state_, servers_, endpoint_, server, handle);
+    newer_.erase({server, handle});
   }
 }
 
@@ -159,7 +173,14 @@ void ReplicaSearch::note_late_copies(ServerId server) {
   }
 }
 
-// Programs may have written to the chosen replicas meanwhile, so only an operator can decide between the two.
+void ReplicaSearch::doubt_changed_copies() {
+  for (const ChangedCopy& copy : find_changed_copies(state_, renewed_, change_stamps_)) {
+    log::warn("copy_may_have_later_writes", {{"path", state_.names().name_of(copy.file)}});
+    if (copy.has_evidence) doubted_.insert(copy.file);
+  }
+  renewed_.clear();
+}
+
 void ReplicaSearch::note_outdated(InodeId file, ChunkHandle newer, ServerId server) {
   log::error("newer_replica_found",
              {{"path", state_.check_file(file) ? state_.names().name_of(file) : ""},

@@ -6,6 +6,7 @@
 //   truncations  A chunk was truncated after the backup. Its file is truncated, too, so that it shows no zeros there.
 //   objects      An object was changed after the backup. It loses its ETag (RestoredObjects).
 //   overwrites   Another file was overwritten after the backup. It gets a later mtime (RestoredOverwrites).
+//   snapshots    A shared chunk was changed in place. The other files that have it are in doubt (changed_copies.h).
 //   journals     The journal of a database ended after the backup. It is renamed (StaleJournals).
 //
 // Chunks that may be affected wait until this is done (RestorePlanner). The quarantine of a server that reports later is
@@ -45,7 +46,7 @@ class ReplicaSearch {
 
   // Ends immediately if the cluster has never been restored, and otherwise never.
   Task<> run();
-  // Notes the replicas that are newer than the chosen ones, before repair overwrites them.
+  // Notes the replicas that are newer than the chosen ones (newer_replicas.h).
   void compare(const bus::ReportChunks& page);
 
  private:
@@ -56,6 +57,8 @@ class ReplicaSearch {
   Task<> read_marks(ServerId server);
   void note_late_copies(ServerId server);
   void note_outdated(InodeId file, ChunkHandle newer, ServerId server);
+  Task<> keep_newer_replicas();
+  void doubt_changed_copies();
   // Makes health name the files in `doubted_`.
   Task<> log_doubts();
   Task<> adopt_copies();
@@ -78,6 +81,8 @@ class ReplicaSearch {
   std::set<ServerId> searched_;
   bool has_settled_ = false;  // this leader has ended the search, perhaps without some servers
   std::set<InodeId> doubted_;
+  std::set<std::pair<ServerId, ChunkHandle>> newer_;  // replicas that have not been copied yet
+  std::map<ChunkHandle, std::uint64_t> renewed_;      // as in find_changed_copies()
   std::map<std::pair<InodeId, std::uint32_t>, std::vector<bus::ReadOrigins::Copy>> copies_;  // by file and index
   std::map<ChunkHandle, std::int64_t> change_stamps_;  // the ctime of the file before a truncation or an overwrite
 };

@@ -10,7 +10,7 @@ std::string describe_loss(const DeletionRecords::Subject& subject, const Deletio
     return fmt::format("{} of the {} files in {} were removed or have expired", loss.files, loss.files_before,
                        subject.path);
   if (subject.kind >= restored_outdated && subject.path == "/") return "the master's log names more files";
-  if (subject.kind == restored_outdated) return subject.path + " may lack some of its last changes";
+  if (subject.kind == restored_outdated) return subject.path + " may lack some of its last changes, or have later ones";
   if (subject.kind == restored_without_journal)
     return "the database " + subject.path + " was restored without its journal";
   const std::string files = fmt::format("{} {} from {}", loss.files, loss.files == 1 ? "file" : "files", subject.path);

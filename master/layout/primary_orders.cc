@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "master/backup/newer_replicas.h"
 
 namespace gfs::master {
 
@@ -15,6 +16,10 @@ constexpr Duration kReleaseTime = 1s, kSettleTime = 5s;
 }  // namespace
 
 Task<bus::Configure::Reply> PrimaryOrders::configure(ChunkHandle handle, Chunk chunk, bool frozen) {
+  if (state_.restored().chosen().contains(handle)) {
+    for (const ServerId member : chunk.configuration.members)
+      co_await keep_newer_replica(state_, servers_, endpoint_, member, handle);
+  }
   const Server* primary = servers_.find(chunk.configuration.primary);
   if (primary == nullptr || !primary->registered()) {
     co_await fail(Code::unavailable, "chunk {} version {}: its primary, server {}, has not registered yet", handle,

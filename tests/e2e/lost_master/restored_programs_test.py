@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import shutil
 import signal
 import sqlite3
@@ -511,6 +512,30 @@ class WritesInPlace(RestoreTest):
         wait_for("the warning", lambda: b"/d/file may lack some" in self.health())
         self.cluster.cli("health", "mute", "GFS_FILES_IN_DOUBT", "1s")
         wait_for("its end", lambda: b"GFS_FILES_IN_DOUBT" not in self.health())
+        self.cluster.cli("setrep", "4", "/d/file")
+        wait_for("the repair", lambda: len(holders()) == 4, 60)
+        (orphan,) = self.cluster.json("orphan", "ls")
+        self.assertEqual(self.cluster.cli("orphan", "get", orphan["handle"], "-").stdout[:6], b"newold")
+
+    def test_a_snapshot_with_later_writes_is_reported(self):
+        cli, master = self.cluster.cli, self.cluster.master
+        self.put("/d/overwritten", self.OLD)
+        self.put("/d/unchanged", self.OLD)
+        cli("append", "/d/grown", stdin=b"old")
+        cli("snapshot", "create", "/d", "monday")
+        master.kill(signal.SIGTERM)
+        shutil.copytree(master.directory, f"{self.work}/copy")
+        master.start().wait_ready()
+        cli("snapshot", "rm", "monday")
+        self.back_up()
+        self.overwrite_first("/d/overwritten", b"new")
+        cli("append", "/d/grown", stdin=b"new")
+        master.kill()
+        shutil.rmtree(master.directory)
+        shutil.copytree(f"{self.work}/copy", master.directory)
+        master.start(["--adopt-new-epoch"]).wait_logged("restore_settled")
+        named = re.findall(rb"monday/(\w+) may", self.health())
+        self.assertEqual(set(named), {b"grown", b"overwritten"})
 
     def test_a_changed_input_is_read_whole_and_reported_but_not_removed(self):
         def work(*options):
