@@ -7,7 +7,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/backup/changed_copies.h"
-#include "master/backup/newer_replicas.h"
+#include "master/layout/newer_replicas.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {

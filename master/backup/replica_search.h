@@ -46,7 +46,7 @@ class ReplicaSearch {
 
   // Ends immediately if the cluster has never been restored, and otherwise never.
   Task<> run();
-  // Notes the replicas that are newer than the chosen ones (newer_replicas.h).
+  // Notes the replicas that are newer than the chosen ones (layout/newer_replicas.h).
   void compare(const bus::ReportChunks& page);
 
  private:

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/mutant.h"
-#include "master/backup/newer_replicas.h"
+#include "master/layout/newer_replicas.h"
 
 namespace gfs::master {
 

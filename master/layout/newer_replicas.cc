@@ -1,4 +1,4 @@
-#include "master/backup/newer_replicas.h"
+#include "master/layout/newer_replicas.h"
 
 #include "base/log.h"
 #include "base/probe.h"
