@@ -24,8 +24,9 @@ bool is_finished(const OpenFiles::Shared& shared, bool was_author) {
   return was_author ? shared.authors == 0 : shared.writers == 0;
 }
 
-// This is not EIO for the same reason as in check_indexed_writes().
-Result<> unreported_failure() {
+// Only a fence gives EIO, for the same reason as in check_indexed_writes().
+Result<> unreported_failure(const File& file) {
+  if (Result<> refused = file.check_refusals(file.failures() - 1); !refused) return refused;
   return fail(Code::stale_version, "a write to this file has failed; its next write, sync or close gives the reason");
 }
 
@@ -57,13 +58,13 @@ Result<> OpenFiles::Shared::check_read(HandleId handle, bool direct) const {
   const auto concerns = [&](HandleId its, const auto& writer) {
     return its == handle || (!direct && writer.has_overwritten);
   };
-  return unconfirmed.has_lost(file.failures(), concerns) ? unreported_failure() : Result<>();
+  return unconfirmed.has_lost(file.failures(), concerns) ? unreported_failure(file) : Result<>();
 }
 
 Result<> OpenFiles::Shared::check_status(ThreadId thread) {
   if (!check_indexed_writes()) return {};  // such a file keeps its size
   const auto concerns = [thread](HandleId, const auto& writer) { return writer.thread == thread; };
-  return unconfirmed.has_lost(file.failures(), concerns) ? unreported_failure() : Result<>();
+  return unconfirmed.has_lost(file.failures(), concerns) ? unreported_failure(file) : Result<>();
 }
 
 bool OpenFiles::Shared::has_unreported_failure() const {
