@@ -110,7 +110,8 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       expiry_(
           executor_, state_, journal_, open_inodes_, barrier_, restore_pause_,
           [this] { return collector_.held_back(); }, to_ms(settings_.trash)),
-      trash_(state_, journal_, expiry_, [this] { return collector_.held_back(); }, {settings_.trash_items}),
+      trash_(state_, journal_, expiry_, [this] { return collector_.held_back(); },
+             {settings_.trash_items, to_ms(settings_.trash)}),
       policies_(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       layout_(state_, journal_, servers_, probe_, decisions_, endpoint_, for_layout(settings_, replica.identity.epoch)),
       layouts_(state_, journal_, servers_, layout_, endpoint_, settings_.keys),

@@ -73,14 +73,15 @@ Task<bus::Done> ExpiryService::check_fit(bus::CheckFit ask, bus::Caller) {
   co_return bus::Done{};
 }
 
-Task<std::unique_ptr<ExpiryService::Admission>> ExpiryService::admit(InodeId head, std::string path) {
+Task<std::unique_ptr<ExpiryService::Admission>> ExpiryService::admit(InodeId head, std::string path,
+                                                                     std::vector<std::string> displaced) {
   const Namespace& names = state_.names();
-  if (limit_at(path).value == 0 || names.find(path) || state_.expiry().find(head) != nullptr) co_return nullptr;
+  const auto stays = [&](const std::string& one) { return names.find(one) && std::ranges::count(displaced, one) == 0; };
+  if (limit_at(path).value == 0 || stays(path) || state_.expiry().find(head) != nullptr) co_return nullptr;
   // The first file of a database that returns decides for the others.
   std::vector<std::string> family = companions_of(main_file_of(path).value_or(path));
   family.push_back(main_file_of(path).value_or(path));
-  if (std::ranges::any_of(family, [&names](const std::string& one) { return names.find(one).has_value(); }))
-    co_return nullptr;
+  if (std::ranges::any_of(family, stays)) co_return nullptr;
   std::uint64_t bytes = 0;
   WallMs oldest = INT64_MAX;
   const auto add = [&](InodeId file) {

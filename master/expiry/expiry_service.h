@@ -62,8 +62,9 @@ class ExpiryService {
     const std::shared_ptr<std::uint64_t> total_;
     const std::uint64_t bytes_;
   };
-  // refused: at this path, the file, or the oldest file of the tree, would expire immediately.
-  Task<std::unique_ptr<Admission>> admit(InodeId head, std::string path);
+  // refused: at this path, the file, or the oldest file of the tree, would expire immediately. The paths in
+  // `displaced` count as free.
+  Task<std::unique_ptr<Admission>> admit(InodeId head, std::string path, std::vector<std::string> displaced = {});
 
   // Returns the recent losses, and the readers that expiry is about to overtake.
   std::vector<DeletionWarning> warnings() const;

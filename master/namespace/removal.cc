@@ -82,12 +82,17 @@ Result<> keep_removed(Namespace& names, InodeId id, WallMs due, WallMs until) {
   return fail(Code::stale_version, "inode {} is being purged from the trash", id);
 }
 
-Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
-                             WallMs now, bool ignores_quotas) {
+Result<TrashItem> find_restorable(const Namespace& names, InodeId item, WallMs due) {
   const std::optional<TrashItem> found = names.trash().find(item);
   if (!found || found->removed == kLingering) return fail(Code::not_found, "nothing in the trash has the id {}", item);
   if (found->until <= std::max(due, Trash::kNow))
     return fail(Code::not_found, "{} is being purged from the trash", found->path);
+  return *found;
+}
+
+Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
+                             WallMs now, bool ignores_quotas) {
+  if (Result<TrashItem> found = find_restorable(names, item, due); !found) return fail(std::move(found));
   Result<std::vector<std::string_view>> components = split_path(path);
   if (!components) return fail(std::move(components));
   if (components->empty()) return fail(Code::invalid_argument, "/ is the root: nothing can have its name");

@@ -27,8 +27,9 @@ RemovedTree discard_entry(Namespace& names, const Namespace::Place& at, TrashPer
                           bool replaced = false);
 // Keeps an inode without a live name at least until then. stale_version: it was due for deletion at `due`.
 Result<> keep_removed(Namespace& names, InodeId id, WallMs due, WallMs until);
-// Moves an item out of the trash to a free path. `parents`: creates missing directories. not_found: the item is gone, or
-// its time had ended at `due`, the master's time.
+// not_found: the item is gone, or its time had ended at `due`, the master's time.
+Result<TrashItem> find_restorable(const Namespace& names, InodeId item, WallMs due);
+// Moves such an item out of the trash to a free path. `parents`: creates missing directories.
 Result<InodeId> restore_item(Namespace& names, InodeId item, std::string_view path, bool parents, WallMs due,
                              WallMs now, bool ignores_quotas);
 // Gives the directories between `existing` and a restored item the owner of `existing`, and its mode.

@@ -62,7 +62,8 @@ Result<> change_policy(Namespace& names, InodeId directory, const bus::Policy& c
   return names.policies().change(directory, change);
 }
 
-Result<> check_quota(const Namespace& names, InodeId directory, const Usage& more, const Usage& less, InodeId from) {
+Result<> check_quota(const Namespace& names, InodeId directory, const Usage& more, const Usage& less, InodeId from,
+                     const Usage& gone) {
   if (names.policies().empty()) return {};
   std::vector<InodeId> above;
   for (InodeId at = from; at.value != 0; at = names.inode(at)->parent) above.push_back(at);
@@ -70,7 +71,8 @@ Result<> check_quota(const Namespace& names, InodeId directory, const Usage& mor
     if (std::ranges::find(above, at) != above.end()) return {};
     const bus::Policy* policy = names.policies().find(at);
     if (policy == nullptr) continue;
-    const Usage used = names.usage(at);
+    Usage used = names.usage(at);
+    used -= gone;
     if (exceeds(policy->quota_files, used.names(), more.names(), less.names())) {
       return fail(Code::quota_exceeded, "{} may hold {} files and directories, has {}, and would get {} more",
                   names.name_of(at), policy->quota_files, used.names(), more.names() - less.names());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/database_files.h"
 #include "base/log.h"
 #include "base/runtime/chores.h"
 #include "master/namespace/tree_walk.h"
@@ -36,6 +37,14 @@ Task<bus::ListTrash::Reply> TrashService::list(bus::ListTrash ask, bus::Caller) 
 Task<bus::FileInfo> TrashService::restore(bus::RestoreTrash ask, bus::Caller caller) {
   constexpr Duration kPutBackWithin = 10min;
   RestoreOp op{ask.item, ask.path, ask.parents, ask.puts_back && state_.has_level(kLevelOfDeletionRules)};
+  // As in FileService::remove(): a repeat may reach a master with another default, or another level.
+  const std::uint32_t digest = digest_of(op);
+  if (state_.has_level(kLevelOfDisplacing) && !ask.displaces.empty()) {
+    if (ask.displaces.size() > 1 + companions_of(ask.path).size())
+      co_await fail(Code::invalid_argument, "only {} and its journals can be displaced", ask.path);
+    op.displaces = std::move(ask.displaces);
+    op.keep = settings_.keep;
+  }
   std::unique_ptr<ExpiryService::Admission> admitted;
   if (const auto item = state_.names().trash().find(ask.item)) {
     co_await check_path_lengths(state_.names(), ask.item, item->path, ask.path);
@@ -44,9 +53,9 @@ Task<bus::FileInfo> TrashService::restore(bus::RestoreTrash ask, bus::Caller cal
         (item->path != ask.path || item->removed + to_ms(kPutBackWithin) < journal_.now()))
       co_await fail(Code::refused, "the item was not removed from {} in the last ten minutes", ask.path);
     if (!is_repeat && !op.puts_back && state_.names().trash().contains(ask.item))
-      admitted = co_await expiry_.admit(ask.item, ask.path);
+      admitted = co_await expiry_.admit(ask.item, ask.path, op.displaces);
   }
-  Decision restored = co_await journal_.commit(std::move(op), caller.request, 0, caller.index);
+  Decision restored = co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
   restored.info.path = std::move(ask.path);
   co_return std::move(restored.info);
 }

@@ -27,6 +27,7 @@ class TrashService {
  public:
   struct Settings {
     std::uint64_t items_max = 1'000'000;
+    WallMs keep = 0;  // the default period of the trash
   };
   static constexpr std::uint32_t kPerOp = 1000;
   static constexpr int kOpsPerTick = 64;

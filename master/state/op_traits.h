@@ -64,6 +64,8 @@ inline constexpr std::uint32_t kLevelOfNotedCuts = 8;
 inline constexpr std::uint32_t kLevelOfBarredFiles = 9;
 // A claim on existing bytes is a change of its file, unless its writer ends it.
 inline constexpr std::uint32_t kLevelOfClaimedChanges = 9;
+// An undelete can displace the present entry in the same op.
+inline constexpr std::uint32_t kLevelOfDisplacing = 9;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <set>
 
+#include "base/database_files.h"
 #include "master/deletion/state/areas.h"
 #include "master/namespace/hard_links.h"
 #include "master/namespace/removal.h"
+#include "master/namespace/rules.h"
 #include "master/namespace/uploads.h"
 #include "master/state/event_builder.h"
+#include "master/state/ops/name_ops.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {
@@ -34,13 +37,39 @@ void note_purged_early(StateUpdate& update, const ExpireOp& op) {
   }
 }
 
+// Removes nothing unless the item can take the place afterwards.
+Result<> displace(StateUpdate& update, const RestoreOp& op) {
+  const Namespace& names = update.names;
+  if (Result<TrashItem> item = find_restorable(names, op.item, update.now); !item) return fail(std::move(item));
+  const Result<Namespace::Place> at = names.place(op.path);
+  if (!at) return fail(at.error());
+  if (Result<> changeable = names.check_changeable(at->parent); !changeable) return changeable;
+  std::set<std::string> paths(op.displaces.begin(), op.displaces.end());
+  if (!paths.contains(op.path)) return fail(Code::invalid_argument, "{} itself must be displaced", op.path);
+  Usage freed;
+  for (const std::string& path : paths) {
+    const Result<Namespace::Place> its = names.place(path);
+    if (!its || its->parent != at->parent || (path != op.path && main_file_of(path) != op.path))
+      return fail(Code::invalid_argument, "{} is no journal of {}", path, op.path);
+    const InodeId entry = names.entries().find(its->parent, its->name);
+    if (entry.value == 0) continue;
+    if (Result<> changeable = names.check_changeable(entry); !changeable) return changeable;
+    freed += names.whole(entry);
+  }
+  if (Result<> room = check_quota(names, at->parent, names.whole(op.item), {}, {}, freed); !room) return room;
+  for (const std::string& path : paths) (void)apply_op(update, RemoveOp{path, true, op.keep});
+  return {};
+}
+
 }  // namespace
 
 Decision apply_op(StateUpdate& update, const RestoreOp& op) {
+  if (Result<> free = op.displaces.empty() ? Result<>() : displace(update, op); !free)
+    return refusal(std::move(free).error());
   const InodeId last_existing = update.names.inodes().last();
   const TrashItem item = update.names.trash().find(op.item).value_or(TrashItem());
-  Result<InodeId> restored =
-      restore_item(update.names, op.item, op.path, op.parents && !op.puts_back, update.now, update.shown, op.puts_back);
+  Result<InodeId> restored = restore_item(update.names, op.item, op.path, op.parents && !op.puts_back, update.now,
+                                          update.shown, op.puts_back || !op.displaces.empty());
   if (!restored) return refusal(std::move(restored).error());
   if (update.tables.level >= kLevelOfDeletionRules) {
     InodeId existing = update.names.inode(*restored)->parent;

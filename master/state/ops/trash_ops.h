@@ -10,10 +10,15 @@ struct RestoreOp {
   InodeId item;  // of the trash
   std::string path;
   bool parents = false;
-  bool puts_back = false;  // as in bus::RestoreTrash; from log level 8 on
-  std::size_t unused_fields() const { return puts_back ? 0 : 1; }
-  GFS_FIELDS(item, path, parents, puts_back);
+  bool puts_back = false;                   // as in bus::RestoreTrash; from log level 8 on
+  std::vector<std::string> displaces = {};  // as in bus::RestoreTrash
+  WallMs keep = 0;                          // of those, as in RemoveOp
+  std::size_t unused_fields() const { return !displaces.empty() ? 0 : puts_back ? 2 : 3; }
+  GFS_FIELDS(item, path, parents, puts_back, displaces, keep);
 };
+inline std::uint32_t needed_level(const RestoreOp& op) {
+  return op.displaces.empty() ? RestoreOp::traits.level : kLevelOfDisplacing;
+}
 Decision apply_op(StateUpdate& update, const RestoreOp& op);
 void remember(EventBuilder& events, const RestoreOp& op);
 void report(EventBuilder& events, const RestoreOp& op, const Decision& decision);

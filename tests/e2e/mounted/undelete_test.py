@@ -137,6 +137,19 @@ class Undelete(ClusterTest):
         self.cli("trash restore -f -r /a")
         self.assertEqual(self.files("/a"), {"file": b"old"})
 
+    def test_a_killed_undelete_can_be_repeated(self):
+        tree = Path(self.work, "tree")
+        tree.mkdir()
+        for text in "good", "bad":
+            for number in range(300):
+                Path(tree, str(number)).write_text(text)
+            self.cluster.cli("put", "-f", "-r", f"{tree}/", "/a")
+        with self.cluster.cli_start("trash", "restore", "-f", "-r", "/a") as undelete:
+            self.cli("watch /a --from beginning --kind file.restored -n 1")
+            undelete.kill()
+        self.cli("trash restore -f -r /a")
+        self.assertEqual(self.cli("cat /a/*").stdout, b"good" * 300)
+
     def test_a_resumed_undelete_adds_the_journal(self):
         for top, option in ("/a", "-r"), ("/b", "--since=1h"):
             self.put(b"old", f"{top}/db", f"{top}/db-wal")

@@ -338,5 +338,21 @@ TEST_F(TrashTest, ReplicasOfAFileChangeInSteps) {
   EXPECT_EQ(do_op(SetReplicasOp{"/g", inode, 5, 0, 2}).code, Code::not_found);
 }
 
+TEST_F(TrashTest, AnItemDisplacesEverythingOrNothing) {
+  file("/q/db");
+  const InodeId item = remove("/q/db").info.inode;
+  for (const char* path : {"/q/db", "/q/db-wal", "/q/other"}) file(path);
+  const auto restore = [&](InodeId id, std::vector<std::string> displaces) {
+    return do_op(RestoreOp{.item = id, .path = "/q/db", .displaces = std::move(displaces), .keep = kDay}).code;
+  };
+  EXPECT_EQ(restore(InodeId{999}, {"/q/db"}), Code::not_found);
+  EXPECT_EQ(restore(item, {"/q/db", "/q/other"}), Code::invalid_argument);
+  EXPECT_EQ(restore(item, {"/q/db-wal"}), Code::invalid_argument);
+  EXPECT_EQ(below("/q").files, 3U);
+  EXPECT_EQ(restore(item, {"/q/db", "/q/db-wal", "/q/db-journal"}), Code::ok);
+  EXPECT_EQ(state.names().find("/q/db").value(), item);
+  EXPECT_THAT(trash(), ElementsAre("/q/db", "/q/db-wal"));
+}
+
 }  // namespace
 }  // namespace gfs::master

@@ -13,6 +13,7 @@
 #include "client_cli/cli/commands/trash/trashed_databases.h"
 #include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/shown_copy.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
@@ -28,10 +29,7 @@ Result<Since> since_of(const std::string& text) {
   return Since{*seconds * 1000};
 }
 
-Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path, std::vector<std::string> in_the_way) {
-  if ((co_await filesystem.policy(parent_of(path))).effective.trash_ms == 0)
-    co_await fail(Code::refused, "{} was not replaced, because its directory has no trash", path);
-  if (in_the_way.empty() || co_await filesystem.exists(path)) in_the_way.insert(in_the_way.begin(), path);
+Task<> replace_in_steps(Filesystem& filesystem, InodeId item, std::string path, std::vector<std::string> in_the_way) {
   std::map<std::string, InodeId> displaced;
   const auto exchange = [&]() -> Task<> {
     for (const std::string& one : in_the_way) displaced.emplace(one, (co_await filesystem.remove(one, true)).item);
@@ -52,6 +50,24 @@ Task<> replace_with_item(Filesystem& filesystem, InodeId item, std::string path,
                                         is_certain ? "is now" : "may be", item_text(current));
   }
   co_await std::move(done);
+}
+
+// After an interruption between two steps, the displaced entry would be the latest item of an empty path.
+Task<> replace_with_item(Filesystem& filesystem, ChosenItem* chosen, std::vector<std::string> in_the_way) {
+  const std::string path = chosen->path;
+  if ((co_await filesystem.policy(parent_of(path))).effective.trash_ms == 0)
+    co_await fail(Code::refused, "{} was not replaced, because its directory has no trash", path);
+  if (in_the_way.empty() || co_await filesystem.exists(path)) {
+    in_the_way.insert(in_the_way.begin(), path);
+    client::Context& context = filesystem.parts().context;
+    const bus::RestoreTrash ask{.item = chosen->item, .path = path, .displaces = in_the_way};
+    Result<FileInfo> replaced = co_await context.master.change(ask, "restore " + path, context.deadline()).outcome();
+    // already_exists is the answer before log level 9.
+    if (!replaced && replaced.error().code != Code::already_exists) co_await fail(std::move(replaced));
+    if (replaced) co_return;
+  }
+  chosen->is_replacing = true;
+  co_await replace_in_steps(filesystem, chosen->item, path, std::move(in_the_way));
 }
 
 // Counts as no file if the path exists and is not replaced.
@@ -83,8 +99,7 @@ Task<Moved> restore_one(Filesystem& filesystem, ChosenItem* chosen, bool replace
              (is_empty_directory(*chosen) && (co_await filesystem.stat(chosen->path)).type == chosen->type)) {
     co_return Moved{.files = 0};
   } else {
-    chosen->is_replacing = true;
-    co_await replace_with_item(filesystem, chosen->item, chosen->path, journals);
+    co_await replace_with_item(filesystem, chosen, journals);
   }
   chosen->is_back = true;
   co_return Moved{};
