@@ -137,18 +137,14 @@ class Undelete(ClusterTest):
         self.cli("trash restore -f -r /a")
         self.assertEqual(self.files("/a"), {"file": b"old"})
 
-    def test_a_killed_undelete_can_be_repeated(self):
-        tree = Path(self.work, "tree")
-        tree.mkdir()
-        for text in "good", "bad":
-            for number in range(300):
-                Path(tree, str(number)).write_text(text)
-            self.cluster.cli("put", "-f", "-r", f"{tree}/", "/a")
-        with self.cluster.cli_start("trash", "restore", "-f", "-r", "/a") as undelete:
-            self.cli("watch /a --from beginning --kind file.restored -n 1")
-            undelete.kill()
+    def test_no_interruption_can_leave_a_replaced_path_empty(self):
+        for text in b"good", b"bad":
+            self.put(text, "/a/file")
         self.cli("trash restore -f -r /a")
-        self.assertEqual(self.cli("cat /a/*").stdout, b"good" * 300)
+        history = "watch", "/a", "--from", "beginning", "--kind"
+        (restored,) = self.cluster.json(*history, "file.restored", "-n", "1")
+        removed = self.cluster.json(*history, "file.removed", "-n", "2")[-1]
+        self.assertEqual((removed["index"], removed["sub"] + 1), (restored["index"], restored["sub"]))
 
     def test_a_resumed_undelete_adds_the_journal(self):
         for top, option in ("/a", "-r"), ("/b", "--since=1h"):
