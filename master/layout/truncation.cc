@@ -42,138 +42,182 @@ Truncation::Cutting::Cutting(Truncation& owner, InodeId file) : owner_(owner), f
   owner.last_begun_[file.value % owner.last_begun_.size()] = owner.state_.index() + ++owner.begun_;
 }
 
+struct Truncation::Request {
+  bus::Truncate ask;
+  bus::Caller caller;
+  Target target;
+  TruncateOp asked;
+  std::uint32_t digest = digest_of(asked);
+
+  std::unique_ptr<Cutting> cutting = nullptr;  // the path may lead to another file in the next round ...
+  InodeId chosen = {};                         // ... unless this one may have lost bytes already
+  bool begun = false;                          // bytes may be gone already
+  Version failed = {};                         // of the chunk to cut
+  std::string why = "other clients keep changing it";
+
+  bool is_by_path() const { return target.inode.value == 0; }
+  bool is_repeat(const MasterState& state) const { return state.repeated({caller.request, digest, 0}).has_value(); }
+  bool has_left_path(const MasterState& state) {
+    if (begun && cutting) chosen = cutting->file();
+    return is_by_path() && chosen.value != 0 && state.names().find(ask.path).value_or(InodeId{}) != chosen;
+  }
+};
+
+struct Truncation::Round {
+  int number = 0;
+  TruncateOp op;
+  InodeId file = {};       // 0: the path leads to none
+  bool has_moved = false;  // the file has left the path since bytes were cut
+};
+
 Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, Target target) {
-  const InodeId inode = target.inode;
   const std::uint64_t size_max = state_.chunk_size() * kChunksMax;
   if (ask.size > size_max) co_await fail(Code::too_large, "{} bytes: a file has at most {}", ask.size, size_max);
   TruncateOp asked;
   asked.path = ask.path;
-  asked.inode = inode;
+  asked.inode = target.inode;
   asked.size = ask.size;
-  const std::uint32_t digest = digest_of(asked);
-  const std::uint64_t rest = ask.size % state_.chunk_size();
-  Version failed;
-  bool begun = false;  // bytes may be gone already
-  std::string why = "other clients keep changing it";
-  std::unique_ptr<Cutting> cutting;                      // the path may lead to another file in the next round
-  InodeId chosen = file_cut_by(state_, caller.request);  // unless this one may have lost bytes already
-  const auto has_left_path = [&] {
-    if (begun && cutting) chosen = cutting->file();
-    return inode.value == 0 && chosen.value != 0 && state_.names().find(ask.path).value_or(InodeId{}) != chosen;
-  };
-  for (int round = 0; round < kRoundsMax; ++round) {
-    TruncateOp op = asked;
-    const bool repeat = state_.repeated({caller.request, digest, 0}).has_value();
-    if (inode.value != 0) {
-      op.inode = {};
-      ask.path = state_.names().path_of(inode);
-      if (!target.nameless) op.path = ask.path;
-      const bool reachable = target.nameless ? !state_.names().nameless_path(inode) : !op.path.empty();
-      if (!reachable && !repeat) {
-        Error removed{Code::not_found, fmt::format("the file (inode {}) was removed", inode), {}};
-        co_await fail(begun ? after_effects(std::move(removed), "bytes may have been truncated") : std::move(removed));
-      }
-    }
-    const bool has_moved = has_left_path();
-    if (has_moved && !repeat && (ask.size == 0 || state_.level() < kLevelOfMounts))
-      co_await fail(Code::replica_failed, "{} was renamed or replaced while it was being truncated", ask.path);
-    if (has_moved) op.path.clear();
-    const Result<InodeId> file = target.nameless ? inode : has_moved ? chosen : state_.names().find(ask.path);
-    const std::uint64_t begin = file ? state_.names().retention().begin(*file) : 0;
-    const bool kept = ask.size == 0 || ask.size >= begin;
+  Request request{.ask = std::move(ask), .caller = std::move(caller), .target = target, .asked = std::move(asked)};
+  request.chosen = file_cut_by(state_, request.caller.request);
+  for (int number = 0; number < kRoundsMax; ++number) {
+    Round round{.number = number, .op = request.asked};
+    co_await find_file(request, round);
     // The op itself refuses what is impossible, so that the log remembers the answer.
-    if (!repeat && file && kept && state_.names().file(*file) && state_.names().check_changeable(*file)) {
-      if (!cutting || cutting->file() != *file) {
-        cutting.reset();
-        cutting = co_await take_turn(*file);
-        if (state_.names().inode(*file) == nullptr || state_.repeated({caller.request, digest, 0})) continue;
-        // From here on, a fence waits for this truncation.
-        co_await state_.mounts().check_holder(target.holder);
-      }
-      if (const UnfinishedCuts::Cut* earlier = state_.cuts().find(*file)) {
-        // The earlier one's chunk may be lost, which must not keep the file from being emptied.
-        const bool replaces = ask.size == earlier->size || (ask.size < earlier->size && rest == 0);
-        begun = begun || ask.size == earlier->size;
-        if (!replaces) {
-          co_await conclude_marked(*file);
-          continue;
-        }
-      }
-      op.inode = *file;
-      if (rest != 0) {
-        const auto index = static_cast<std::uint32_t>(ask.size / state_.chunk_size());
-        Result<ChunkHandle> last = co_await copies_.own_chunk(*file, index).outcome();
-        if (!last && !begun && last.error().code == Code::no_space) co_await fail(last.error());
-        if (!last) {
-          why = last.error().text();
-          co_await endpoint_.executor().sleep(kAgain);
-          continue;
-        }
-        op.cut = *last;
-      }
-    }
-    if (op.inode.value != 0) {
-      begun = begun || lost_chunks(op.inode, ask.size).size() > settings_.cut_max;
-      Result<std::vector<EndedChunk>> ended =
-          co_await end_lost_chunks(op.path, op.inode, ask.size, caller.request).outcome();
-      if (!ended) {
-        PROBE("a chunk that a cut takes away could not be ended at the first try");
-        why = ended.error().text();
-        co_await endpoint_.executor().sleep(kAgain);
-        continue;
-      }
-      op.ended = *std::move(ended);
-    }
-    if (op.cut.value != 0) {
-      const Result<> ready = co_await activator_.make_writable(op.cut, failed).outcome();
-      if (!ready) {
-        why = ready.error().text();
-        co_await endpoint_.executor().sleep(kAgain);
-        continue;
-      }
-      const std::optional<Chunk> chunk = state_.chunks().find(op.cut);
-      const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
-      if (primary == nullptr || activator_.must_be_frozen(op.cut, *chunk)) continue;
-      op.version = chunk->configuration.version;
-      if (!begun && exceeds_quota(op.inode, op.size)) {
-        co_await log_refusal(std::move(op), caller.request, digest);
-        continue;
-      }
-      bus::Peer peer = bus::Peer::on(primary->route);
-      const NoteCutOp note{op.inode, ask.size, op.cut, caller.request, digest};
-      if (Result<> noted = co_await note_cut(note, inode.value == 0).outcome(); !noted) {
-        begun = begun || noted.error().outcome() == Outcome::may_have_happened;
-        why = noted.error().text();
-        co_await endpoint_.executor().sleep(kAgain);
-        continue;
-      }
-      begun = true;
-      const bus::TruncateChunk cut{op.cut, op.version, rest, next_number(round), ctime_of_cut(op.inode)};
-      Result<bus::Done> done = co_await endpoint_.call(std::move(peer), cut).outcome();
-      if (!done) {
-        PROBE("a chunk could not be cut at the first try");
-        failed = op.version;
-        why = done.error().text();
-        co_await endpoint_.executor().sleep(kAgain);
-        continue;
-      }
-    }
-    if (target.nameless || has_moved) {
-      op.inode = *file;
-    } else if (has_left_path() || (inode.value != 0 && state_.names().path_of(inode) != op.path)) {
-      continue;  // it was renamed meanwhile
-    }
-    Result<Decision> decided = co_await journal_.commit(std::move(op), caller.request, digest, caller.index).outcome();
-    if (!decided && decided.error().code == Code::conflict) continue;
-    // A quota refuses only to make a file longer.
-    if (!decided && begun && decided.error().code != Code::quota_exceeded)
-      co_await fail(after_effects(std::move(decided).error(), "bytes may have been truncated"));
-    Decision cut = co_await std::move(decided);
-    cut.info.path = std::move(ask.path);
-    co_return std::move(cut.info);
+    if (may_cut(request, round.file) && !co_await take_file(&request, &round)) continue;
+    if (round.op.inode.value != 0 && !co_await end_chunks(&request, &round)) continue;
+    if (round.op.cut.value != 0 && !co_await cut_last_chunk(&request, &round)) continue;
+    if (std::optional<bus::FileInfo> info = co_await log_size(&request, &round)) co_return std::move(*info);
   }
-  co_await fail(begun ? Code::replica_failed : Code::unavailable, "{} cannot be truncated: {}", ask.path, why);
-  co_return bus::FileInfo{};
+  co_return fail(request.begun ? Code::replica_failed : Code::unavailable, "{} cannot be truncated: {}",
+                 request.ask.path, request.why);
+}
+
+Result<> Truncation::find_file(Request& request, Round& round) const {
+  const Target& target = request.target;
+  const bool is_repeat = request.is_repeat(state_);
+  if (!request.is_by_path()) {
+    round.op.inode = {};
+    request.ask.path = state_.names().path_of(target.inode);
+    if (!target.nameless) round.op.path = request.ask.path;
+    const bool reachable = target.nameless ? !state_.names().nameless_path(target.inode) : !round.op.path.empty();
+    if (!reachable && !is_repeat) {
+      Error removed{Code::not_found, fmt::format("the file (inode {}) was removed", target.inode), {}};
+      return fail(request.begun ? after_effects(std::move(removed), "bytes may have been truncated")
+                                : std::move(removed));
+    }
+  }
+  round.has_moved = request.has_left_path(state_);
+  if (round.has_moved && !is_repeat && (request.ask.size == 0 || state_.level() < kLevelOfMounts))
+    return fail(Code::replica_failed, "{} was renamed or replaced while it was being truncated", request.ask.path);
+  if (round.has_moved) round.op.path.clear();
+  round.file = target.nameless   ? target.inode
+               : round.has_moved ? request.chosen
+                                 : state_.names().find(request.ask.path).value_or(InodeId{});
+  return {};
+}
+
+bool Truncation::may_cut(const Request& request, InodeId file) const {
+  const Namespace& names = state_.names();
+  if (file.value == 0 || request.is_repeat(state_) || !names.file(file) || !names.check_changeable(file)) return false;
+  return request.ask.size == 0 || request.ask.size >= names.retention().begin(file);
+}
+
+Task<bool> Truncation::take_file(Request* request, Round* round) {
+  const InodeId file = round->file;
+  const std::uint64_t size = request->ask.size, rest = size % state_.chunk_size();
+  if (!request->cutting || request->cutting->file() != file) {
+    request->cutting.reset();
+    request->cutting = co_await take_turn(file);
+    if (state_.names().inode(file) == nullptr || request->is_repeat(state_)) co_return false;
+    // From here on, a fence waits for this truncation.
+    co_await state_.mounts().check_holder(request->target.holder);
+  }
+  if (const UnfinishedCuts::Cut* earlier = state_.cuts().find(file)) {
+    // The earlier one's chunk may be lost, which must not keep the file from being emptied.
+    const bool replaces = size == earlier->size || (size < earlier->size && rest == 0);
+    request->begun = request->begun || size == earlier->size;
+    if (!replaces) {
+      co_await conclude_marked(file);
+      co_return false;
+    }
+  }
+  round->op.inode = file;
+  if (rest == 0) co_return true;
+  const auto index = static_cast<std::uint32_t>(size / state_.chunk_size());
+  const Result<ChunkHandle> last = co_await copies_.own_chunk(file, index).outcome();
+  if (!last && !request->begun && last.error().code == Code::no_space) co_await fail(last.error());
+  if (!last) co_return co_await pause_after(request, last.error());
+  round->op.cut = *last;
+  co_return true;
+}
+
+Task<bool> Truncation::end_chunks(Request* request, Round* round) {
+  TruncateOp& op = round->op;
+  CHECK(cutting_.contains(op.inode), "only the truncation whose turn it is ends the chunks of a file");
+  request->begun = request->begun || lost_chunks(op.inode, op.size).size() > settings_.cut_max;
+  Result<std::vector<EndedChunk>> ended =
+      co_await end_lost_chunks(op.path, op.inode, op.size, request->caller.request).outcome();
+  if (!ended) {
+    PROBE("a chunk that a cut takes away could not be ended at the first try");
+    co_return co_await pause_after(request, ended.error());
+  }
+  op.ended = *std::move(ended);
+  co_return true;
+}
+
+Task<bool> Truncation::cut_last_chunk(Request* request, Round* round) {
+  TruncateOp& op = round->op;
+  const Result<> ready = co_await activator_.make_writable(op.cut, request->failed).outcome();
+  if (!ready) co_return co_await pause_after(request, ready.error());
+  const std::optional<Chunk> chunk = state_.chunks().find(op.cut);
+  const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
+  if (primary == nullptr || activator_.must_be_frozen(op.cut, *chunk)) co_return false;
+  op.version = chunk->configuration.version;
+  if (!request->begun && exceeds_quota(op.inode, op.size)) {
+    co_await log_refusal(std::move(op), request->caller.request, request->digest);
+    co_return false;
+  }
+  bus::Peer peer = bus::Peer::on(primary->route);
+  const NoteCutOp note{op.inode, op.size, op.cut, request->caller.request, request->digest};
+  if (const Result<> noted = co_await note_cut(note, request->is_by_path()).outcome(); !noted) {
+    request->begun = request->begun || noted.error().outcome() == Outcome::may_have_happened;
+    co_return co_await pause_after(request, noted.error());
+  }
+  request->begun = true;
+  const std::uint64_t rest = op.size % state_.chunk_size();
+  CHECK(cutting_.contains(op.inode) && rest > 0, "only the chunk in which a marked file will end is cut");
+  const bus::TruncateChunk cut{op.cut, op.version, rest, next_number(round->number), ctime_of_cut(op.inode)};
+  const Result<bus::Done> done = co_await endpoint_.call(std::move(peer), cut).outcome();
+  if (done) co_return true;
+  PROBE("a chunk could not be cut at the first try");
+  request->failed = op.version;
+  co_return co_await pause_after(request, done.error());
+}
+
+Task<std::optional<bus::FileInfo>> Truncation::log_size(Request* request, Round* round) {
+  TruncateOp& op = round->op;
+  const bus::Caller& caller = request->caller;
+  if (request->target.nameless || round->has_moved) {
+    op.inode = round->file;
+  } else if (request->has_left_path(state_) ||
+             (!request->is_by_path() && state_.names().path_of(request->target.inode) != op.path)) {
+    co_return std::nullopt;  // it was renamed meanwhile
+  }
+  Result<Decision> decided =
+      co_await journal_.commit(std::move(op), caller.request, request->digest, caller.index).outcome();
+  if (!decided && decided.error().code == Code::conflict) co_return std::nullopt;
+  // A quota refuses only to make a file longer.
+  if (!decided && request->begun && decided.error().code != Code::quota_exceeded)
+    co_await fail(after_effects(std::move(decided).error(), "bytes may have been truncated"));
+  Decision cut = co_await std::move(decided);
+  cut.info.path = std::move(request->ask.path);
+  co_return std::move(cut.info);
+}
+
+Task<bool> Truncation::pause_after(Request* request, Error error) {
+  request->why = error.text();
+  co_await endpoint_.executor().sleep(kAgain);
+  co_return false;
 }
 
 bool Truncation::exceeds_quota(InodeId file, std::uint64_t size) const {

@@ -97,6 +97,19 @@ class Truncation {
   };
 
   Instant now() const { return endpoint_.executor().now(); }
+
+  // The steps of truncate(). Those that return false, or nothing, need another round.
+  struct Request;
+  struct Round;
+  Result<> find_file(Request& request, Round& round) const;
+  bool may_cut(const Request& request, InodeId file) const;
+  // Marks the file, and gives it a last chunk of its own.
+  Task<bool> take_file(Request* request, Round* round);
+  Task<bool> end_chunks(Request* request, Round* round);
+  Task<bool> cut_last_chunk(Request* request, Round* round);
+  Task<std::optional<bus::FileInfo>> log_size(Request* request, Round* round);
+  Task<bool> pause_after(Request* request, Error error);
+
   // Waits until no other truncation has the file, and marks it. unavailable: that took too long.
   Task<std::unique_ptr<Cutting>> take_turn(InodeId file);
   // These need a marked file.
