@@ -9,6 +9,8 @@ std::string describe_loss(const DeletionRecords::Subject& subject, const Deletio
   if (subject.kind == mass_deletion)
     return fmt::format("{} of the {} files in {} were removed or have expired", loss.files, loss.files_before,
                        subject.path);
+  if (subject.kind == kept_by_fetch)
+    return "a fetch has kept other versions of files in " + (subject.path == "/" ? "more directories" : subject.path);
   if (subject.kind >= restored_outdated && subject.path == "/") return "the master's log names more files";
   if (subject.kind == restored_outdated) return subject.path + " may lack some of its last changes, or have later ones";
   if (subject.kind == restored_without_journal)

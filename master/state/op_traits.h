@@ -52,6 +52,8 @@ inline constexpr std::uint32_t kLevelOfDeletionRules = 8;
 inline constexpr std::uint32_t kLevelOfRestorePoints = 8;
 // The log level that has the revisions and claims of files, and all rules of groups on directories.
 inline constexpr std::uint32_t kLevelOfVersions = 8;
+// The log level that records the directories in which a fetch has kept versions.
+inline constexpr std::uint32_t kLevelOfKeptVersions = 9;
 // The log level in which a new chunk shares a commit with its activation, and the lease of a job with its file's size.
 inline constexpr std::uint32_t kLevelOfSharedCommits = 8;
 // The log level in which objects have tags and inherit their owner, and open uploads count against quotas.

@@ -82,10 +82,10 @@ foreach(mutant skip_log_sync apply_without_serial_check acknowledge_before_secon
     PASS_REGULAR_EXPRESSION "checker (durability|replicas|names|serials|recovery|append|primaries|events): ")
 endforeach()
 
-# The same for each checker of the site simulation, for three of the mount simulation, and for S3 objects.
+# The same for each checker of the site simulation, for three of the mount simulation, for S3 objects and for fetches.
 foreach(pair key_watch_first_master:availability group_ignores_newer_epoch:cluster lagging_follower_is_spare:health
     higher_term_is_ahead:durability removed_master_trusted:keys mount_skips_recall:locks mount_forgets_keep:posix
-    mount_caches_overtaken_reply:caches condition_in_gateway:objects)
+    mount_caches_overtaken_reply:caches condition_in_gateway:objects second_fetch_trusts_position:fetch)
   string(REPLACE ":" ";" pair ${pair})
   list(GET pair 0 mutant)
   list(GET pair 1 checker)

@@ -73,6 +73,10 @@ void losing_log_end(Plan& plan) { damaged_by(plan, "lost_log_end"); }
 void losing_vote(Plan& plan) { damaged_by(plan, "lost_vote"); }
 void forgetting_writes(Plan& plan) { damaged_by(plan, "forgotten_writes"); }
 void restoring_late(Plan& plan) { guarantees_with(plan, "late_restore"); }
+void fetching(Plan& plan) {
+  plan.guarantees = true;
+  plan.procedures = {"mirrors", "restore"};
+}
 void deleting(Plan& plan) { mirror_with(plan, "deletion"); }
 void expiring(Plan& plan) { guarantees_with(plan, "expiry"); }
 void storing_objects(Plan& plan) { guarantees_with(plan, "objects"); }
@@ -615,6 +619,13 @@ const std::vector<Mutant>& mutants() {
        "-",
        {},
        [](Plan& plan) { mirror_with(plan, "restore"); }},
+      {"second_fetch_trusts_position",
+       kClient,
+       "an older mirror wins a second fetch by its position",
+       "-",
+       {},
+       fetching},
+      {"fetch_drops_journals", kClient, "a fetch keeps a database without its journal", "-", {}, fetching},
       {"origin_not_recorded",
        kMaster,
        "a restored file does not get the copy that a snapshot has caused",

@@ -2,6 +2,7 @@
 continuous backup has everything that was acknowledged more than 5 s before."""
 
 import functools
+import re
 import time
 from collections.abc import Callable
 from random import Random
@@ -18,6 +19,8 @@ from timeline import note, require_none, some_of
 
 GAP_MAX = 5  # seconds
 JUDGED = [name for name, writer in WRITERS.items() if writer.kind in stored_data.JUDGES]
+DATABASES = [name for name in JUDGED if WRITERS[name].kind == "database"]
+KEPT = "/site/.gfs-fetch.kept"
 
 
 def items_in(writer: str, reading: Reading) -> set[object]:
@@ -92,7 +95,8 @@ def restore(site: Site, backup: str, pause: Callable[[], None], masters: int = 3
 
 
 def confirm_databases(site: Site) -> None:
-    """The runbook's last step for databases that lost their journals. The caller has checked their integrity."""
+    """The runbook's last step for kept versions, and for databases that lost their journals.
+    The caller has checked their integrity."""
     health = site.cluster.cli("health", "detail", check=False).stdout.decode()
     assert "may lack some of its last changes" not in health, health
     if "GFS_FILES_IN_DOUBT" in health:
@@ -147,7 +151,9 @@ def restore_old_file(site: Site, random: Random, longest_pause: float) -> None:
                 if (mirror, WRITERS[name].kind) != ("usb", "records")}
     restore(site, str(site.logs / "gfs.backup"), pause)
     check(site, "S8, before the fetch,", backed_up)
+    restored_rows = {writer: items_in(writer, read_with_library(site, writer)) for writer in DATABASES}
     fetch(site, pause)
+    check_kept_versions(site, restored_rows)
     check(site, "S8", backed_up)
     for (mirror, writer), items in mirrored.items():
         reading = read_with_library(site, writer)
@@ -157,6 +163,28 @@ def restore_old_file(site: Site, random: Random, longest_pause: float) -> None:
                 and not (isinstance(item, tuple) and item[0] in expired)]
         assert not lost, f"S8 is broken in {directory_of(writer)}: {mirror} had {some_of(lost)}"
     resume(site, backed_up)
+
+
+def check_kept_versions(site: Site, restored_rows: dict[str, set[object]]) -> None:
+    """A fetch destroys no version of a database, and health names those that it keeps. The operator then removes them."""
+    paths = {row["path"] for row in site.cluster.json("find", "/site") if row["type"] == "file"}
+    with connect(site) as client:
+        for writer, rows in restored_rows.items():
+            directory = re.escape(directory_of(writer).removeprefix("/site"))
+            pattern = rf"(/site|{re.escape(KEPT)}/\d+){directory}/database(\.restored-\d+)?"
+            found: set[object] = set()
+            for main in (path for path in paths if re.fullmatch(pattern, path)):
+                reading = Reading()
+                for suffix in "", "-journal", "-wal":
+                    if main + suffix in paths:
+                        reading.files["database" + suffix] = client.read(main + suffix)
+                found |= items_in(writer, reading)
+            assert rows <= found, f"the fetch has destroyed {len(rows - found)} rows of {directory_of(writer)}"
+        has_kept = client.exists(KEPT)
+    if has_kept:
+        health = site.cluster.cli("health", "detail", check=False).stdout.decode()
+        assert KEPT in health, health
+        site.administer("rm", "-r", KEPT)
 
 
 def fetch(site: Site, pause: Callable[[], None]) -> None:

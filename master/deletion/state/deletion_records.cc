@@ -118,8 +118,7 @@ Result<> DeletionRecords::load(std::string_view piece) {
   }
   while (!in.failed() && !in.done()) {
     const Subject subject{static_cast<Kind>(in.u8()), std::string(in.text()), std::string(in.text())};
-    if (subject.kind > Kind::restored_without_journal)
-      return fail(Code::malformed, "a record of a loss has an unknown kind");
+    if (subject.kind > Kind::kept_by_fetch) return fail(Code::malformed, "a record of a loss has an unknown kind");
     losses_[subject] = {time(), in.u64(), in.u64()};
   }
   if (in.failed()) return fail(Code::malformed, "the records of deletions are cut off");

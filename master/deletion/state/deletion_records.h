@@ -27,7 +27,8 @@ class DeletionRecords {
     missed_by_group,
     processed_before_mirror,
     restored_outdated,
-    restored_without_journal
+    restored_without_journal,
+    kept_by_fetch
   };
   struct Subject {
     Kind kind{};

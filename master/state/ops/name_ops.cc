@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/fetch_names.h"
 #include "bus/messages/client/master.h"
 #include "master/namespace/naming.h"
 #include "master/namespace/removal.h"
@@ -61,6 +62,12 @@ Result<> precheck(const MasterState& state, const MakeDirectoryOp& op) {
 Decision apply_op(StateUpdate& update, const MakeDirectoryOp& op) {
   Result<InodeId> made = make_directory(update.names, op.path, op.parents, update.shown);
   if (!made) return refusal(std::move(made).error());
+  // A fetch creates a directory in there before it keeps a version.
+  const std::size_t kept = op.path.find(fmt::format("/{}/", kFetchKeptName));
+  if (kept != std::string::npos && update.tables.level >= kLevelOfKeptVersions) {
+    const std::string path = op.path.substr(0, kept + 1 + kFetchKeptName.size());
+    update.tables.deletions.note_loss({DeletionRecords::Kind::kept_by_fetch, path}, 1, update.now);
+  }
   Decision decision;
   decision.info = update.state.info(*made, {});
   return decision;

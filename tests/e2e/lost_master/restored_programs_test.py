@@ -22,6 +22,8 @@ os.environ.setdefault("GFS_LIBRARY", str(Path(BIN).resolve().parent / "lib/libgf
 sys.path.append(f"{SOURCE}/client_cli/python")
 import gfs  # noqa: E402
 
+KEPT = ".gfs-fetch.kept"
+
 
 class RestoreTest(ClusterTest):
     masters = 1
@@ -161,9 +163,14 @@ class RestoredPrograms(RestoreTest):
         mirror("new", "--fetch")
         mirror("old", "--fetch")
         self.assertEqual(self.cluster.cli("cat", name).stdout, versions[-1])
+        self.assertEqual(self.cluster.cli("cat", name.replace("/d/", f"/d/{KEPT}/1/")).stdout, versions[-2])
+        self.assertIn(f"/d/{KEPT}".encode(), self.health())
 
     def test_a_mirror_with_a_backlog_can_have_the_newest_file(self):
         self.fetch_newer_then_older([b"one", b"two", b"six"], "/d/file", has_read_all=True)
+
+    def test_a_file_can_be_newer_than_the_position_of_its_mirror(self):
+        self.fetch_newer_then_older([b"one", b"two", b"six"], "/d/file", has_read_all=False)
 
     def test_a_database_can_be_newer_than_the_position_of_its_mirror(self):
         versions, path = [], Path(self.work, "database")
@@ -445,7 +452,9 @@ class WritesInPlace(RestoreTest):
         self.restore()
         self.assertIn(b"is now /d/changed.restored-1", self.mirror("--fetch"))
         with self.connect() as client:
-            self.assertEqual({name: client.read(f"/d/{name}").replace(b"old", b"") for name in client.listdir("/d")},
+            self.assertEqual(client.read(f"/d/{KEPT}/1/late")[:3], b"old")
+            self.assertEqual({name: client.read(f"/d/{name}").replace(b"old", b"")
+                              for name in client.listdir("/d") if name != KEPT},
                              {"changed": b"mid", "changed.restored-1": b"new", "grown": b"midmore", "copied": b"mid",
                               "late": b"new"})
         self.mirror("--once")
@@ -475,7 +484,7 @@ class WritesInPlace(RestoreTest):
         self.restore()
         self.mirror("--fetch")
         with self.connect() as client:
-            self.assertEqual({name: client.read(f"/d/{name}")[-3:] for name in client.listdir("/d")},
+            self.assertEqual({name: client.read(f"/d/{name}")[-3:] for name in client.listdir("/d") if name != KEPT},
                              {"db": b"old", "db-wal": b"mid", "db.restored-1": b"old", "db.restored-1-wal": b"new"})
 
     def test_a_continuous_backup_knows_of_an_overwrite_that_has_just_begun(self):

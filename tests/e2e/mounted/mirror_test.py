@@ -22,6 +22,7 @@ from harness import SLOW, ClusterTest, main, wait_for  # noqa: E402
 
 MIB = 1 << 20
 CHUNK = 64 * MIB
+ORDER = "user.mirror.gfs.written"  # of each file on a disk
 
 
 def content(path):
@@ -227,7 +228,7 @@ class Files(MountedMirror):
             for mirror, top in targets:
                 self.once(*mirror)
                 for name in names:
-                    wait_for(f"{new} of {name}", lambda: os.listxattr(top / name) == [new])
+                    wait_for(f"{new} of {name}", lambda: {*os.listxattr(top / name)} - {ORDER} == {new})
                     self.assertEqual(os.getxattr(top / name, new), name.encode())
 
     def test_an_appended_file_has_the_bytes_of_the_mount_and_an_old_copy_loses_its_gaps(self):

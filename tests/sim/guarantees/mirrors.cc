@@ -3,9 +3,9 @@
 #include <filesystem>
 
 #include "client_cli/client/mirror/disk/mirror_disk.h"
-#include "client_cli/client/mirror/fetch/fetch_back.h"
 #include "client_cli/client/mirror/mirror.h"
 #include "client_cli/client/transfer/target/disk_target.h"
+#include "tests/sim/guarantees/fetched_documents.h"
 
 namespace gfs::sim::guarantees {
 
@@ -13,14 +13,13 @@ namespace {
 
 using client::Filesystem;
 
-const std::string kDocuments = "/documents", kFetched = kDocuments + "/fetched", kRewritten = kDocuments + "/rewritten";
-
 class Mirrors final : public Feature {
  public:
   explicit Mirrors(Stage& stage) : stage_(stage), op_(stage.op) {
     disk_ = (std::filesystem::is_directory("/dev/shm") ? "/dev/shm" : std::filesystem::temp_directory_path()) /
             "gfs-sim-XXXXXX";
     CHECK(::mkdtemp(disk_.data()) != nullptr, "the simulator needs a temporary directory");
+    documents_.emplace(stage.random, disk_, [this](const std::string& text) { stage_.site.note("mirror: " + text); });
   }
   Mirrors(const Mirrors&) = delete;
   Mirrors& operator=(const Mirrors&) = delete;
@@ -31,30 +30,20 @@ class Mirrors final : public Feature {
 
   Task<> start(TaskGroup&) override {
     following_.spawn(follow());
-    return replace_documents();
+    return write_documents();
   }
 
   Task<> after_backup() override {
-    co_await replace_documents();
+    co_await write_documents();
     fetch_is_due_ = true;
   }
 
   Task<> after_outage() override {
     if (!std::exchange(fetch_is_due_, false)) co_return;
     co_await op_.command("fetch the documents", [this](Filesystem& filesystem) -> Task<> {
-      co_await put(filesystem, kRewritten, version_ + 1);
-      mirror::Totals totals;
-      const auto from = target(filesystem, kDocuments);
-      const mirror::Options how = options(kDocuments, true);
-      co_await mirror::fetch_back(how, filesystem, *from, totals);
-      if (totals.failed > 0) co_await fail(Code::unavailable, "{} files were not fetched", totals.failed);
-      for (const auto& [path, version] : {std::pair(kFetched, version_), std::pair(kRewritten, version_ + 1)}) {
-        const std::string found = co_await read_rest(co_await filesystem.open(path, Filesystem::Open::read));
-        if (found != std::to_string(version))
-          stage_.site.found("mirror", fmt::format("{} has version {} instead of {}", path, found, version));
-      }
+      for (const std::string& problem : co_await documents_->fetch(filesystem)) stage_.site.found("fetch", problem);
     });
-    ++version_;
+    co_await op_.command("remove the kept versions", &FetchedDocuments::remove_kept);
   }
 
   Task<> check() override {
@@ -73,12 +62,11 @@ class Mirrors final : public Feature {
   }
 
  private:
-  mirror::Options options(const std::string& source, bool once) const {
+  mirror::Options options(const std::string& source) const {
     return {.name = source.substr(1),
             .source = source,
             .target = "disk",
             .remove = true,
-            .once = once,
             .warn = [this](const std::string& text) { stage_.site.note("mirror: " + text); }};
   }
 
@@ -88,17 +76,16 @@ class Mirrors final : public Feature {
     return transfer::disk_target(filesystem.executor(), std::move(tree));
   }
 
-  Task<> copy(Filesystem& filesystem, std::string source, bool once) {
-    const auto into = target(filesystem, source);
-    mirror::Mirror mirror(filesystem, *into, stage_.random, options(source, once));
+  Task<> copy(Filesystem& filesystem) {
+    const auto into = target(filesystem, kDirectory);
+    mirror::Mirror mirror(filesystem, *into, stage_.random, options(kDirectory));
     co_await mirror.run();
-    if (mirror.totals().failed > 0) co_await fail(Code::unavailable, "some files were not copied");
   }
 
   Task<> follow() {
     while (true) {
       const auto client = stage_.new_client();
-      const Result<> ended = co_await client->run(copy(client->filesystem, kDirectory, false)).outcome();
+      const Result<> ended = co_await client->run(copy(client->filesystem)).outcome();
       stage_.site.note("the mirror ends: " + ended.error().text());
       co_await stage_.pause(5s);
     }
@@ -109,20 +96,9 @@ class Mirrors final : public Feature {
     (void)co_await filesystem.set_cursor(std::move(ask)).outcome();
   }
 
-  static Task<> put(Filesystem& filesystem, std::string path, int version) {
-    std::vector<Filesystem::SmallFile> one{{std::move(path), Bytes::of(std::to_string(version)), {true}}};
-    one.front().how.attributes.mtime_ms = 1'000'000 - 10'000 * version;
-    co_await std::move((co_await filesystem.store_small(std::move(one))).front());
-  }
-
-  Task<> replace_documents() {
-    ++version_;
-    return op_.command("replace and mirror the documents", [this](Filesystem& filesystem) -> Task<> {
-      (void)co_await filesystem.make_directory(kDocuments, true);
-      for (const std::string& path : {kFetched, kRewritten}) co_await put(filesystem, path, version_);
-      co_await allow(filesystem, kDocuments);
-      co_await copy(filesystem, kDocuments, true);
-    });
+  Task<> write_documents() {
+    return op_.command("write and mirror the documents",
+                       [this](Filesystem& filesystem) { return documents_->write_and_mirror(filesystem); });
   }
 
   // The copy of a log with records has its gaps, and its expired start.
@@ -145,7 +121,7 @@ class Mirrors final : public Feature {
   Stage& stage_;
   Operator& op_;
   std::string disk_;
-  int version_ = 0;
+  std::optional<FetchedDocuments> documents_;
   bool fetch_is_due_ = false;
   std::set<std::string> equal_;
   TaskGroup following_;

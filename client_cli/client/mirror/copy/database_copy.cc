@@ -176,6 +176,7 @@ Task<> DatabaseCopy::install(const Files& files) {
 }
 
 Task<> DatabaseCopy::install_one(const File& file) {
+  CHECK(file.staged->is_new(), "only a finished part replaces a file of a database");
   return context_.target.replace(file.staged->copy, file.name, {file.staged->entry.incomplete, file.staged->similar});
 }
 

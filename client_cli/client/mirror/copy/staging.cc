@@ -104,6 +104,7 @@ Task<> Staging::finish(Staged staged) {
 }
 
 Task<bool> Staging::extend(ClusterFile& source, Entry there, bool thorough) {
+  CHECK(there.incomplete && !there.log, "only the copy of an open file is written in place");
   std::unique_ptr<Content> copy = co_await context_.target.open(there.name, false);
   const std::uint64_t end = copy->size();
   if (end >= source.size()) co_return false;

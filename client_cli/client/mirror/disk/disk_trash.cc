@@ -163,6 +163,7 @@ std::optional<std::uint64_t> DiskTrash::purge_oldest(std::uint64_t bytes) {
   if (oldest_.empty()) oldest_ = list();
   std::optional<std::uint64_t> freed;
   for (; !oldest_.empty() && freed < bytes; oldest_.pop_front()) {
+    CHECK(oldest_.front().second.starts_with(directory_), "only entries of the trash are purged");
     const std::uint64_t size = space_freed_by_deleting(oldest_.front().second);
     if (transfer::DiskTree().discard(oldest_.front().second)) freed = freed.value_or(0) + size;
   }

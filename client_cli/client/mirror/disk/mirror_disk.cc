@@ -157,7 +157,7 @@ bus::Attributes MirrorDisk::storable(const Entry& entry) const {
   if (ignores_case_) return {.mtime_ms = std::max(entry.attributes.mtime_ms, kFatEpoch) / kFatTick * kFatTick};
   if (ignores_chmod_) return {.mtime_ms = entry.attributes.mtime_ms};
   bus::Attributes attributes = transfer::attributes_here(entry.attributes, entry.type);
-  if (entry.size_limited && !entry.log) attributes.written_ms = entry.written_ms;
+  if (entry.is_plain_file() && !entry.log) attributes.written_ms = entry.written_ms;
   if (entry.type == FileType::link) attributes.mode = bus::Attributes::kKeep;
   if (attributes.mode == bus::Attributes::kKeep) return attributes;
   attributes.mode |= entry.is_directory() ? S_IRWXU : S_IRUSR;

@@ -5,11 +5,12 @@
 #include <ranges>
 #include <set>
 
+#include "base/fetch_names.h"
+#include "base/mutant.h"
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/mirror/copy/database_copy.h"
-#include "client_cli/client/mirror/fetch/copy_comparison.h"
-#include "client_cli/client/mirror/fetch/fetch_order.h"
-#include "client_cli/client/mirror/fetch/set_aside.h"
+#include "client_cli/client/mirror/fetch/version_choice.h"
+#include "client_cli/client/mirror/state/surviving_writes.h"
 #include "client_cli/client/operations/files_at_risk.h"
 #include "client_cli/client/transfer/file_policy.h"
 #include "client_cli/client/transfer/jobs.h"
@@ -53,10 +54,11 @@ class FetchBack {
     into_->require_epoch(restore_check_.epoch());
     co_await into_->prepare();
     co_await into_->make_directory({kPartsName});
-    co_await order_.begin(from_);
-    if (order_.is_ahead()) co_await name_moved_files();
+    co_await history_.begin(from_, *into_);
+    if (history_.standing(Origin::backup) == Standing::ahead) co_await name_moved_files();
     co_await find_groups();
-    if (order_.has_restore()) co_await versions_.include_open();
+    includes_open_ = history_.restored_ms() != 0 && co_await from_.find(kOpenName);
+    while (co_await source_.find(kept_name(number_, ""))) ++number_;
     for (client::Pages<Page> pages(std::bind_front(&FetchBack::list_copies, this)); pages.more();) {
       std::vector<Entry> entries = co_await pages.next();
       std::erase_if(entries, [](const Entry& entry) { return is_reserved(entry.name) || entry.name == kLostAndFound; });
@@ -64,11 +66,10 @@ class FetchBack {
       if (!pages.more() || waiting_ >= kSortedMax) co_await fetch_limited();
     }
     co_await restore_check_.run(source_.filesystem());
-    co_await order_.end();
     co_await into_->discard(kPartsName);
     co_await name_unreadable_files();
     for (const std::string& name : {kKeptName, kOpenName}) {
-      if ((name == kKeptName || !versions_.includes_open()) && co_await from_.find(name))
+      if ((name == kKeptName || !includes_open_) && co_await from_.find(name))
         options_.warn(fmt::format("{} of the target has {} further versions, which were not fetched", name,
                                   co_await from_.count_files(name)));
     }
@@ -82,7 +83,7 @@ class FetchBack {
     auto operator<=>(const Limited&) const = default;
   };
 
-  using Later = FetchOrder::Later;
+  using Winner = Verdict::Winner;
 
   Task<Page> list_copies(std::string after) {
     Page page = co_await from_.list("", std::move(after));
@@ -101,7 +102,7 @@ class FetchBack {
         if (is_reserved(entry.name) || main_file_of(entry.name) || !entry.special.empty()) continue;
         if (!missing.empty() && is_at_or_below(entry.name, missing)) continue;
         const auto copy = co_await from_.find(entry.name).outcome();  // the listing reports an error
-        if (!copy || *copy || co_await order_.compare(entry) != Later::copy) continue;
+        if (!copy || *copy || history_.standing(co_await history_.origin_of(entry)) != Standing::ahead) continue;
         missing = entry.name;
         options_.warn(fmt::format("keeping {}, which was moved or removed after the backup, or lost by the target",
                                   source_.path(missing)));
@@ -145,7 +146,7 @@ class FetchBack {
   // The operator may have removed it in order to fetch it.
   void warn_of_revival(const Entry& copy) {
     constexpr std::size_t kRevivedMax = 10'000;
-    if (!order_.is_behind() || main_file_of(copy.name) || is_below_any(copy.name, revived_)) return;
+    if (!history_.is_behind() || main_file_of(copy.name) || is_below_any(copy.name, revived_)) return;
     if (revived_.size() >= kRevivedMax) revived_.clear();  // that only causes more warnings
     if (copy.is_directory()) revived_.insert(copy.name);
     options_.warn(fmt::format("bringing back {}, which was moved or removed after this mirror had copied it",
@@ -160,12 +161,9 @@ class FetchBack {
   Task<bool> defer_if_limited(Entry copy) {
     const std::string holder = co_await limits_.holder_of(source_.path(parent_name(copy.name)));
     if (holder.empty()) co_return false;
-    Limited file{order_of(copy), copy.name, copy.size - copy.begin};
-    for (const std::string& name :
-         co_await comparison_.is_database(copy.name) ? companions_of(copy.name) : std::vector<std::string>()) {
-      const std::optional<Entry> companion = co_await from_.find(name);
-      if (companion) file = {std::max(file.written_ms, order_of(*companion)), copy.name, file.bytes + companion->size};
-    }
+    Limited file{order_of(copy), copy.name};
+    for (const Entry& one : (co_await copy_of(copy)).files)
+      file = {std::max(file.written_ms, order_of(one)), copy.name, file.bytes + one.size - one.begin};
     limited_[holder].push_back(std::move(file));
     ++waiting_;
     co_return true;
@@ -235,25 +233,48 @@ class FetchBack {
       if (present) co_return co_await fetch_access(std::move(copy), *present);
       co_return co_await fetch_directory(std::move(copy));
     }
-    if (copy.type == FileType::link) {
-      if (!present || co_await comparison_.replaces_link(copy, *present)) co_await into_->make_link(copy, true);
-      co_return;
+    if (copy.is_plain_file()) {
+      if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main))
+        co_return;
+      if (!present && !fits && co_await defer_if_limited(copy)) co_return;
     }
-    if (const std::optional<std::string> main = main_file_of(copy.name);
-        main && co_await comparison_.is_database(*main))
-      co_return;
-    if (!present && !fits && co_await defer_if_limited(copy)) co_return;
-    if (co_await comparison_.is_database(copy.name)) co_return co_await fetch_database(std::move(copy));
-    copy = co_await versions_.latest(std::move(copy));
-    if (present && !co_await comparison_.replaces(copy, *present))
-      co_return co_await fetch_access(std::move(copy), *present);
-    if (!present) co_return co_await fetch_file(std::move(copy));
-    const std::string path = source_.path(copy.name);
-    const auto policy = co_await transfer::FilePolicy::of(source_.filesystem(), path);
-    inherit_access(copy, *present);
-    const bool keeps_both = co_await comparison_.may_have_later_writes(copy.name);
-    co_await (keeps_both ? fetch_beside({copy}, {copy.name}) : fetch_file(copy));
-    co_await policy.apply(source_.filesystem(), path);
+    const FileVersion theirs = co_await copy_of(copy);
+    FileVersion ours{copy.name, present ? std::vector{*present} : std::vector<Entry>()};
+    if (theirs.is_database) ours = co_await FileVersion::in(*into_, copy.name, true);
+    if (ours.files.empty()) co_return co_await fetch_version(theirs, copy.name);
+    const Verdict verdict = ours.has_main() ? co_await choice_.decide(theirs, ours) : Verdict{Winner::copy};
+    if (verdict.winner == Winner::copy || verdict.winner == Winner::undecided)
+      co_return co_await replace(std::move(ours), theirs, verdict);
+    if (verdict.winner == Winner::source) {
+      const std::string kept = verdict.loser_is_prefix ? "" : co_await keep_copy(theirs, copy.name);
+      options_.warn(
+          fmt::format("keeping {}, which differs from its copy: {}{}", source_.path(copy.name), verdict.why, kept));
+    }
+    if (copy.is_plain_file()) co_await fetch_access(theirs.main(), ours.main());
+  }
+
+  // An encrypted database has no header, but its journal does.
+  Task<bool> is_database(std::string name) {
+    const std::optional<Entry> main = co_await from_.find(name);
+    if (!main || !main->is_plain_file()) co_return false;
+    for (const Entry& file :
+         main->incomplete ? (co_await FileVersion::in(from_, name, true)).files : std::vector{*main}) {
+      const std::unique_ptr<Content> content = co_await from_.open(file.name, false);
+      if (file.begin == 0 && has_database_header((co_await content->read(0, kDatabaseHeader)).view())) co_return true;
+    }
+    co_return false;
+  }
+
+  // If a file was being rewritten, its latest version is in kOpenName.
+  Task<FileVersion> copy_of(Entry copy) {
+    if (co_await is_database(copy.name)) {
+      FileVersion database = co_await FileVersion::in(from_, copy.name, true);
+      if (!database.has_main()) co_await fail(Code::conflict, "its copy has changed; stop the mirror");
+      co_return database;
+    }
+    const std::optional<Entry> open = includes_open_ ? co_await from_.find(kOpenName + "/" + copy.name) : std::nullopt;
+    if (open && open->is_plain_file() && copy.is_plain_file()) (copy = *open).incomplete = true;
+    co_return FileVersion{copy.name, {copy}};
   }
 
   // It gets its name last, because a repeated fetch leaves the access of an existing directory alone.
@@ -268,21 +289,96 @@ class FetchBack {
     co_await into_->rename(part, copy.name);
   }
 
-  // `copies` begins with the main file.
-  Task<> fetch_all(std::vector<Entry> copies) {
-    for (const Entry& copy : copies | std::views::reverse) co_await fetch_file(copy);
+  // Each fetch that keeps versions has a number.
+  static std::string kept_name(int number, const std::string& name) {
+    return transfer::join(fmt::format("{}/{}", kFetchKeptName, number), name);
   }
 
-  // The same, but the `present` files of the source stay under other names.
-  Task<> fetch_beside(std::vector<Entry> copies, std::vector<std::string> present) {
-    const std::string name = copies.front().name, aside = co_await set_aside(*into_, name, present);
-    options_.warn(fmt::format("{} may have later writes than its copy, so that version is now {}", source_.path(name),
-                              source_.path(aside)));
-    Result<> fetched = co_await fetch_all(copies).outcome();
-    if (!fetched && present.front() == name && !co_await source_.find(name)) {
-      for (const Entry& copy : copies | std::views::drop(1)) co_await into_->discard(copy.name);
-      co_await put_back(*into_, aside, std::move(present));
-      options_.warn(fmt::format("{} has its old name again", source_.path(aside)));
+  // The master reports the new directory in its health. It is private, because it lacks the modes of the file's parents.
+  Task<std::string> make_place(std::string name) {
+    const std::string place = kept_name(number_, name);
+    co_await into_->make_directory({parent_name(place)});
+    co_await into_->set_attributes({{.name = std::string(kFetchKeptName), .attributes = {.mode = 0700}}});
+    co_return place;
+  }
+
+  // Returns the first NAME.restored-N that is unused, also by journals.
+  Task<std::string> place_beside(std::string name) {
+    constexpr std::size_t kStemMax = 230;  // leaves room for the suffixes
+    std::size_t size = std::min(name.size(), name.rfind('/') + 1 + kStemMax);
+    while (size > 1 && (name[size] & 0xc0) == 0x80) --size;  // not within a character
+    for (int number = 1;; ++number) {
+      const std::string place = fmt::format("{}.restored-{}", name.substr(0, size), number);
+      if ((co_await FileVersion::in(*into_, place, true)).files.empty()) co_return place;
+    }
+  }
+
+  // Returns the end of a sentence that says where the copy is.
+  Task<std::string> keep_copy(FileVersion copy, std::string name) {
+    for (int number = 1; number < number_; ++number) {
+      const FileVersion kept = co_await FileVersion::in(*into_, kept_name(number, name), copy.is_database);
+      if (kept.has_main() && (co_await choice_.decide(copy, kept)).winner == Winner::both)
+        co_return "; the copy is in " + source_.path(kept.name);
+    }
+    const Result<std::string> place = co_await make_place(std::move(name)).outcome();
+    const Result<> kept = place ? co_await fetch_version(std::move(copy), *place).outcome() : fail(place.error());
+    if (!kept && client::is_temporary(kept.error().code)) co_await fail(kept.error());
+    co_return kept ? "; the copy is in " + source_.path(*place)
+                   : "; only the mirror has the copy: " + kept.error().message;
+  }
+
+  Task<> replace(FileVersion present, FileVersion copy, Verdict verdict) {
+    const bool is_undecided = verdict.winner == Winner::undecided;
+    CHECK(is_undecided || verdict.winner == Winner::copy, "only a version that has lost gives up its name");
+    const std::string path = source_.path(present.name);
+    transfer::FilePolicy policy;
+    if (present.main().is_plain_file()) {
+      policy = co_await transfer::FilePolicy::of(source_.filesystem(), source_.path(present.main().name));
+      for (Entry& file : copy.files) inherit_access(file, present.main());
+    }
+    std::string said = verdict.why.empty() ? "" : fmt::format("replacing {}: {}", path, verdict.why);
+    if (verdict.loser_is_prefix) {
+      CHECK(present.files.size() == 1 && !is_undecided, "only a single file can be a prefix of its copy");
+      co_await fetch_version(std::move(copy), present.name);
+    } else {
+      const std::string kept = co_await make_place(present.name);
+      const std::string place = is_undecided ? co_await place_beside(present.name) : kept;
+      const bool is_atomic = !is_undecided && !copy.is_database && present.main().is_plain_file();
+      co_await displace(present, std::move(copy), place, is_atomic);
+      if (is_undecided) co_await into_->make_link(link_to(place, kept), false);
+      said += fmt::format("{}{} {} is now {}", said.empty() ? "" : "; ", path,
+                          is_undecided ? "may have later writes than its copy, so that version" : "as it was",
+                          source_.path(place));
+    }
+    if (!said.empty()) options_.warn(said);
+    if (present.main().is_plain_file()) co_await policy.apply(source_.filesystem(), path);
+  }
+
+  static Entry link_to(std::string target, const std::string& name) {
+    for (std::string above = parent_name(name); !above.empty(); above = parent_name(above)) target.insert(0, "../");
+    return {{.name = name, .type = FileType::link, .target = std::move(target)}};
+  }
+
+  // The journals reach their place before the main file, and the name is missing while they change. So an interrupted fetch
+  // leaves no mixture, and is repeated. With `is_atomic`, the name always shows one of the two versions.
+  Task<> displace(FileVersion present, FileVersion copy, std::string place, bool is_atomic) {
+    CHECK(place != present.name && (!is_atomic || present.files.size() == 1), "a displaced version stays whole");
+    for (const Entry& file : present.files | std::views::reverse) {
+      const std::string to = place + present.suffix_of(file);
+      if (MUTANT("fetch_drops_journals") && file.name != present.name) continue;
+      co_await (file.name == present.name && !is_atomic ? into_->rename(file.name, to) : into_->link(file.name, to));
+    }
+    for (const Entry& file : present.files | std::views::drop(present.has_main() ? 1 : 0))
+      co_await into_->discard(file.name);
+    Result<> fetched = co_await fetch_version(copy, present.name).outcome();
+    if (fetched || client::is_temporary(fetched.error().code)) co_return co_await std::move(fetched);
+    if (const std::optional<Entry> now = co_await source_.find(present.name)) {
+      if (is_atomic && now->inode == present.main().inode) co_await into_->discard(place);
+    } else {
+      for (const Entry& file : copy.files | std::views::drop(1)) co_await into_->discard(file.name);
+      for (const Entry& file : present.files | std::views::reverse)
+        co_await into_->rename(place + present.suffix_of(file), file.name);
+      options_.warn(fmt::format("{} has its old name again", source_.path(place)));
     }
     co_await std::move(fetched);
   }
@@ -310,79 +406,34 @@ class FetchBack {
         .uid = changed(copy.attributes.uid, present.attributes.uid, of_mirror_.uid),
         .gid = changed(copy.attributes.gid, present.attributes.gid, of_mirror_.gid)};
     if (wanted.mode == kKeep && wanted.uid == kKeep && wanted.gid == kKeep) co_return;
-    if (!order_.is_ahead() || co_await order_.compare(present) != Later::copy) co_return;
+    if (history_.is_behind() || history_.standing(co_await history_.origin_of(present)) != Standing::ahead) co_return;
     present.attributes = wanted;
     co_await into_->set_attributes(std::move(present));
   }
 
-  // The main file is missing while its companions change, so an interrupted fetch leaves no mixture, and is repeated.
-  Task<> fetch_database(Entry main) {
-    std::vector<Entry> copies{main};
-    std::vector<std::string> outdated;
-    WallMs newest = INT64_MIN;
-    Later later = Later::unknown;
-    std::vector<std::string> names = companions_of(main.name);
-    names.insert(names.begin(), main.name);
-    for (const std::string& name : names) {
-      const std::optional<Entry> present = co_await source_.find(name), copy = co_await from_.find(name);
-      if (present && present->is_plain_file()) outdated.push_back(name);
-      if (!is_copied_companion(name)) continue;
-      if (present) newest = std::max(newest, present->attributes.mtime_ms);
-      const Later of_file = present ? co_await order_.compare(*present) : later;
-      if (name == main.name || of_file == Later::after_restore) later = of_file;
-      if (name != main.name && copy && copy->is_plain_file()) copies.push_back(*copy);
-    }
-    if (!outdated.empty() && outdated.front() == main.name &&
-        !co_await comparison_.is_newer_database(copies, newest, later)) {
-      if (const std::optional<Entry> kept = co_await source_.find(main.name)) co_await fetch_access(main, *kept);
-      co_return;
-    }
-    if (const std::optional<Entry> present = co_await source_.find(main.name)) {
-      for (Entry& copy : copies) inherit_access(copy, *present);
-    }
-    bool may_be_later = false;
-    for (const std::string& name : outdated) {
-      if (!may_be_later && is_copied_companion(name)) may_be_later = co_await comparison_.may_have_later_writes(name);
-    }
-    transfer::FilePolicy policy;
-    if (!outdated.empty())
-      policy = co_await transfer::FilePolicy::of(source_.filesystem(), source_.path(outdated.front()));
-    if (may_be_later) {
-      co_await fetch_beside(std::move(copies), std::move(outdated));
-    } else {
-      if (!outdated.empty()) co_await check_readable(copies);
-      for (const std::string& name : outdated) co_await into_->remove(name);
-      Result<> fetched = co_await fetch_all(std::move(copies)).outcome();
-      if (!fetched && !outdated.empty())
-        fetched.error().message += "; its older version was removed, so fetch again or run `trash restore`";
-      co_await std::move(fetched);
-    }
-    co_await policy.apply(source_.filesystem(), source_.path(main.name));
+  Task<> fetch_version(FileVersion copy, std::string name) {
+    for (const Entry& file : copy.files | std::views::reverse) co_await fetch_file(file, name + copy.suffix_of(file));
   }
 
-  Task<> check_readable(std::vector<Entry> copies) {
-    constexpr std::uint64_t kPiece = 1 << 20;
-    for (const Entry& copy : copies) {
-      const std::unique_ptr<Content> content = co_await from_.open(versions_.origin(copy.name), false);
-      for (std::uint64_t at = 0; at < content->size(); at += kPiece) (void)co_await content->read(at, kPiece);
+  Task<> fetch_file(Entry copy, std::string name) {
+    if (copy.type == FileType::link) {
+      copy.name = std::move(name);
+      co_return co_await into_->make_link(std::move(copy), true);
     }
-  }
-
-  Task<> fetch_file(Entry copy) {
-    copy.attributes.written_ms = order_.before_restore(order_of(copy));
-    warn_of_groups(copy.name);
-    const std::unique_ptr<Content> content = co_await from_.open(versions_.origin(copy.name), false);
+    copy.attributes.written_ms = before_restore(order_of(copy), history_.restored_ms());
+    const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
+    if (!is_reserved(name)) warn_of_groups(name);
     if (!copy.log && !copy.incomplete && !copy.has_xattrs) {
-      co_await copy_content(*content, *into_, {copy.name, true, copy.attributes});
+      co_await copy_content(*content, *into_, {name, true, copy.attributes});
     } else {
-      const std::string part = part_name(copy.name);
+      const std::string part = part_name(name);
       co_await into_->discard(part);
       co_await (copy.log ? write_log(static_cast<ClusterFile&>(*content), part)
                          : copy_content(*content, *into_, {part}));
       co_await describe(part, copy);
-      co_await into_->replace(part, copy.name, {.incomplete = copy.incomplete && !copy.log});
+      co_await into_->replace(part, name, {.incomplete = copy.incomplete && !copy.log});
     }
-    ++totals_.files;
+    totals_.files += is_reserved(name) ? 0 : 1;
     totals_.bytes += content->size() - content->begin();
   }
 
@@ -398,8 +449,7 @@ class FetchBack {
 
   // Gives an entry of the source the attributes of a copy.
   Task<> describe(std::string name, Entry copy) {
-    for (auto& [key, value] :
-         copy.has_xattrs ? co_await from_.xattrs(versions_.origin(copy.name)) : transfer::Xattrs()) {
+    for (auto& [key, value] : copy.has_xattrs ? co_await from_.xattrs(copy.name) : transfer::Xattrs()) {
       const bool is_outdated = key == transfer::kDescription && !value.starts_with(transfer::description_prefix(copy));
       if (!is_outdated) co_await into_->set_xattr(name, key, value);
     }
@@ -414,9 +464,10 @@ class FetchBack {
   Totals& totals_;
   transfer::RestoreCheck restore_check_;
   bus::Attributes of_mirror_;  // of its marker
-  FetchOrder order_{source_, *into_};
-  LatestVersions versions_{from_};
-  CopyComparison comparison_{options_, source_, from_, order_, versions_};
+  SourceHistory history_{source_};
+  VersionChoice choice_{source_, *into_, from_, history_};
+  bool includes_open_ = false;
+  int number_ = 1;                              // of this fetch in kFetchKeptName
   std::vector<bus::ListGroups::Group> groups_;  // of which it has not warned yet
   transfer::SizeLimits limits_{source_.filesystem()};
   std::map<std::string, std::vector<Limited>> limited_;  // by the directory that has the limit

@@ -68,10 +68,12 @@ Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there, std:
   if (was_closed) co_await target.complete(wanted.name);
   // A cluster counts that as a change, and drops the description.
   if (was_closed && !description.empty()) co_await copy_xattrs(xattrs, wanted.name, description);
-  // The copy may be from before the size limit. A cluster never stores an order that is later than its own time.
+  // A copy from 0.6.0 gets an order only for a size limit. A cluster never stores an order that is later than its own time.
   const WallMs order = wanted.attributes.written_ms;
-  const bool lacks_order = there && order != 0 && (wanted.size_limited || there->size_limited) &&
-                           (target.has_chunks() ? there->written_ms > order : there->written_ms != order);
+  const bool lacks_order =
+      there && order != 0 && !marker_file.marker.restored &&
+      (target.has_chunks() ? (wanted.size_limited || there->size_limited) && there->written_ms > order
+                           : (wanted.size_limited || there->written_ms != 0) && there->written_ms != order);
   if (was_closed || lacks_order || (there && has_other_order(wanted, *there)) ||
       !transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes()))
     co_await target.set_attributes(std::move(wanted));

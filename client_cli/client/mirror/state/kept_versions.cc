@@ -31,6 +31,8 @@ Task<> KeptVersions::before_replacing(std::vector<std::string> names, bool toget
 }
 
 Task<> KeptVersions::erase(std::string name, Deletion how) {
+  CHECK(!is_at_or_below(name, kKeptName) && name != kMarkerName,
+        "a mirror deletes neither kept versions nor its marker");
   Target& target = context_.target;
   if (how != Deletion::working) co_await context_.check_source_unchanged();
   if (how == Deletion::working || !context_.marker_file.marker.held || MUTANT("held_mirror_keeps_nothing"))

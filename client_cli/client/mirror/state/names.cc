@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "base/encoding/hash64.h"
+#include "base/fetch_names.h"
 
 namespace gfs::mirror {
 
@@ -14,7 +15,7 @@ bool is_reserved(std::string_view name) {
   return std::ranges::any_of(std::views::split(name, '/'), [](const auto& part) {
     const std::string_view component(part);
     return component == kPartsName || component == kTrashName || component == kUploadsName ||
-           component.starts_with(kMarkPrefix);
+           component == kFetchKeptName || component.starts_with(kMarkPrefix);
   });
 }
 

@@ -26,7 +26,7 @@ inline const std::string kNextName = ".gfs-mirror.next";     // the files of a d
 inline const std::string kMarkPrefix = ".gfs-mirror.mark-";  // beside an incomplete file, on a disk without modes
 // The records of a bucket's multipart uploads refer to unfinished files, which only their own cluster has.
 inline const std::string kUploadsName = ".gfs-uploads";
-// The extended attribute in which a disk has Entry::written_ms of a file under a size limit.
+// The extended attribute in which a disk has Entry::written_ms of a file.
 inline const std::string kOrderKey = "gfs.written";
 // The top of an ext4 file system has this directory. It is copied like any other, but never removed.
 inline const std::string kLostAndFound = "lost+found";

@@ -1,0 +1,50 @@
+// SourceHistory: tells a fetch where a file of the restored source comes from, and whether the mirror had got further.
+//
+// Owned by FetchBack.
+#pragma once
+
+#include <set>
+
+#include "client_cli/client/mirror/state/marker.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
+
+namespace gfs::mirror {
+
+enum class Origin : std::uint8_t {
+  unknown,  // the source was not restored since the mirror last followed it
+  backup,
+  lost_log,  // it may have been written in place after the backup, and such writes survive a restore
+  fetch,
+  later_change,  // after the restore
+};
+
+// The mirror's position in the lost log, compared with that of the backup or of the mirrors that were fetched before.
+enum class Standing : std::uint8_t { unknown, behind, ahead };
+
+class SourceHistory {
+ public:
+  explicit SourceHistory(transfer::ClusterTree& source) : source_(source) {}
+
+  // Also records the mirror's position in `into`, which writes to the source.
+  Task<> begin(Target& mirror, Target& into);
+
+  Task<Origin> origin_of(Entry present);
+  Standing standing(Origin origin) const;
+  bool is_behind() const { return to_backup_ == Standing::behind || to_fetched_ == Standing::behind; }
+  // The orders of another cluster come from another clock.
+  bool is_same_cluster() const { return marker_.cluster == source_.filesystem().cluster().text(); }
+  WallMs restored_ms() const { return log_.restored_ms; }  // 0 where the origins are unknown
+
+ private:
+  Standing compare_with(bus::EventPosition done, bus::EventPosition read) const;
+  Task<> read_events();
+
+  transfer::ClusterTree& source_;
+  Marker marker_;
+  bus::ListCursors::Reply log_;
+  Standing to_backup_ = Standing::unknown, to_fetched_ = Standing::unknown;
+  std::set<std::string> moved_;    // the paths to which something was moved or copied after the restore
+  std::map<WallMs, WallMs> runs_;  // the beginnings and ends of the fetches since then
+};
+
+}  // namespace gfs::mirror

@@ -1,0 +1,54 @@
+// VersionChoice: decides whether the source's version of a file or a mirror's copy gets the name. The other version is
+// kept, so a wrong choice loses nothing. The first rule that applies decides:
+//
+//   1. A file that has changed since the restore stays.
+//   2. A continuation beats its prefix, unless the file was shortened later.
+//   3. A mirror that is wholly ahead of the backup wins, and one that is wholly behind it loses.
+//   4. The version with the higher order wins. Without an order, the mtime decides.
+//
+// It changes neither side. Owned by FetchBack.
+#pragma once
+
+#include "client_cli/client/mirror/fetch/database_progress.h"
+#include "client_cli/client/mirror/fetch/source_history.h"
+
+namespace gfs::mirror {
+
+struct Verdict {
+  enum class Winner : std::uint8_t {
+    both,  // the source has everything that the copy has, and nothing needs to be said
+    source,
+    copy,
+    undecided,  // the copy gets the name, and the source's version stays beside it
+  };
+  Winner winner = Winner::both;
+  std::string_view why = {};
+  bool loser_is_prefix = false;  // so it need not be kept
+};
+
+class VersionChoice {
+ public:
+  VersionChoice(transfer::ClusterTree& source, Target& into, Target& from, SourceHistory& history)
+      : source_(source), into_(into), from_(from), history_(history) {}
+
+  Task<Verdict> decide(FileVersion copy, FileVersion present);
+
+ private:
+  enum class Overlap : std::uint8_t { none, same, source_is_prefix, copy_is_prefix };
+  struct Rank {
+    std::strong_ordering of_main, of_all;  // the copy, compared with the source's version
+    bool has_order;
+  };
+
+  bool looks_unchanged(const Entry& copy, const Entry& present) const;
+  Task<Overlap> overlap_of(Entry copy, Entry present, Origin origin, bool is_database);
+  Task<Verdict> choose(FileVersion copy, FileVersion present, Origin origin, Overlap overlap);
+  Task<bool> was_shortened(Entry present, Origin origin);
+  Task<Rank> rank(FileVersion copy, FileVersion present, Origin origin);
+
+  transfer::ClusterTree& source_;
+  Target &into_, &from_;
+  SourceHistory& history_;
+};
+
+}  // namespace gfs::mirror

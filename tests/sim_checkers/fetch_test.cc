@@ -1,0 +1,210 @@
+// A fetch keeps the version that does not get the name. The source is a simulated cluster, and its mirrors are real
+// directories.
+#include <sys/xattr.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "client_cli/client/mirror/disk/mirror_disk.h"
+#include "client_cli/client/mirror/fetch/fetch_back.h"
+#include "client_cli/client/mirror/mirror.h"
+#include "client_cli/client/transfer/target/disk_target.h"
+#include "tests/sim_checkers/cluster_fixture.h"
+
+namespace gfs::sim {
+namespace {
+
+struct FetchTest : ClusterTest {
+  static constexpr const char *kOrder = "user.mirror.gfs.written", *kPosition = "user.mirror.gfs.position";
+
+  void SetUp() override {
+    ASSERT_NE(::mkdtemp(disks.data()), nullptr);
+    if (::setxattr(disks.c_str(), "user.probe", "1", 1, 0) != 0) GTEST_SKIP() << "needs extended attributes";
+    start(3);
+    run(filesystem->make_directory("/d"));
+  }
+  void TearDown() override { (void)transfer::DiskTree().discard(disks); }
+
+  template <class T>
+  void run(Task<T> task) {
+    const Result<T> done = world.run(std::move(task), 300s);
+    ASSERT_TRUE(done) << done.error().message;
+  }
+  void store(const std::string& name, const std::string& text, WallMs mtime_ms = 1000) {
+    run(filesystem->store_small({{"/d/" + name, Bytes::of(text), {true, {.mtime_ms = mtime_ms}}}}));
+    world.run_for(1s);
+  }
+  void back_up() {
+    cluster->kill_master();
+    restore = [this, backup = cluster->copy_master()] {
+      cluster->kill_master();
+      run(cluster->put_back_master(backup));
+      cluster->adopt_epoch = 0;
+      cluster->start_master();
+      world.run_for(90s);
+    };
+    cluster->start_master();
+  }
+
+  mirror::Options options(const std::string& disk) {
+    return {.name = disk, .source = "/d", .target = disk, .once = true, .warn = [this](const std::string& text) {
+              said += text + "\n";
+            }};
+  }
+  std::unique_ptr<transfer::Target> target(const std::string& disk) {
+    auto tree = std::make_shared<mirror::MirrorDisk>(disks + "/" + disk);
+    (void)tree->identify();
+    return transfer::disk_target(node, std::move(tree));
+  }
+  void copy_to(const std::string& disk) {
+    const auto into = target(disk);
+    mirror::Mirror mirror(*filesystem, *into, random, options(disk));
+    run(mirror.run());
+  }
+  // Returns the number of entries that have failed.
+  std::uint64_t fetch(const std::string& disk) {
+    mirror::Totals totals;
+    run(mirror::fetch_back(options(disk), *filesystem, *target(disk), totals));
+    return totals.failed;
+  }
+
+  std::string text(const std::string& name) { return get("/d/" + name).value_or("missing"); }
+  std::string kept(const std::string& name) { return text(".gfs-fetch.kept/" + name); }
+  std::int64_t mode(const std::string& name) { return world.run(filesystem->stat("/d/" + name), 60s).value().mode; }
+  std::string health() {
+    std::string all;
+    const bus::Diagnose::Reply reply = world.run(filesystem->diagnose(), 60s).value();
+    for (const auto& finding : reply.findings) all += finding.code + " " + finding.text + "\n";
+    return all;
+  }
+
+  const std::string header = std::string("SQLite format 3").append(1, '\0');
+  std::string disks = std::filesystem::temp_directory_path() / "gfs-fetch-XXXXXX", said;
+  std::function<void()> restore;
+};
+
+TEST_F(FetchTest, AReplacedVersionIsKeptAndNamedByHealth) {
+  store("file", "old");
+  store("db", header + "old");
+  store("db-journal", "old journal");
+  run(filesystem->make_link("/d/link", "file", {}));
+  back_up();
+  store("file", "new");
+  store("db", header + "new");
+  run(filesystem->make_link("/d/link", "db", {.replace = true}));
+  copy_to("usb");
+  restore();
+  EXPECT_EQ(fetch("usb"), 0U) << said;
+  EXPECT_EQ(text("file") + text("link"), "new" + header + "new");
+  EXPECT_EQ(kept("1/file") + kept("1/link"), "oldold");
+  EXPECT_EQ(kept("1/db") + kept("1/db-journal"), header + "oldold journal");
+  EXPECT_EQ(mode(".gfs-fetch.kept"), 0700);
+  cluster->kill_master();
+  cluster->start_master();
+  EXPECT_TRUE(health().contains("GFS_FILES_IN_DOUBT a fetch has kept other versions of files in /d/.gfs-fetch.kept"));
+  copy_to("next");
+  EXPECT_FALSE(std::filesystem::exists(disks + "/next/.gfs-fetch.kept"));
+}
+
+TEST_F(FetchTest, ACopyThatLosesIsKeptOnce) {
+  store("file", "old", 9000);
+  copy_to("usb");
+  store("file", "new");
+  for (int round = 0; round < 2; ++round) EXPECT_EQ(fetch("usb"), 0U) << said;
+  EXPECT_EQ(text("file") + kept("1/file") + kept("2/file"), "newoldmissing");
+}
+
+TEST_F(FetchTest, NothingIsKeptOfAPrefix) {
+  ASSERT_TRUE(put("/d/grown", "one"));
+  back_up();
+  copy_to("usb");
+  ASSERT_TRUE(put("/d/grown", "one two"));
+  world.run_for(2min);
+  restore();
+  EXPECT_EQ(fetch("usb"), 0U) << said;
+  EXPECT_EQ(text("grown"), "one two");
+  EXPECT_FALSE(health().contains("GFS_FILES_IN_DOUBT")) << said;
+}
+
+TEST_F(FetchTest, APositionThatLagsDoesNotLetAnOlderMirrorWin) {
+  back_up();
+  store("file", "one", 3000);
+  copy_to("newer");
+  const std::string marker = disks + "/newer/.gfs-mirror";
+  std::string position(100, '\0');
+  position.resize(static_cast<std::size_t>(::getxattr(marker.c_str(), kPosition, position.data(), position.size())));
+  store("file", "two", 2000);
+  copy_to("older");
+  store("file", "six", 1000);
+  copy_to("newer");
+  ASSERT_EQ(::setxattr(marker.c_str(), kPosition, position.data(), position.size(), 0), 0);
+  restore();
+  EXPECT_EQ(fetch("newer") + fetch("older"), 0U) << said;
+  EXPECT_EQ(text("file") + kept("1/file"), "sixtwo");
+}
+
+TEST_F(FetchTest, MirrorsWithoutOrdersAreRankedByPosition) {
+  back_up();
+  for (const auto& [disk, mtime_ms] : {std::pair<std::string, WallMs>("older", 2000), {"newer", 1000}}) {
+    store("file", disk, mtime_ms);
+    copy_to(disk);
+    ASSERT_EQ(::removexattr(fmt::format("{}/{}/file", disks, disk).c_str(), kOrder), 0);
+  }
+  restore();
+  for (const char* disk : {"older", "newer", "older"}) EXPECT_EQ(fetch(disk), 0U) << said;
+  EXPECT_EQ(text("file") + kept("1/file") + kept("2/file"), "neweroldermissing");
+}
+
+TEST_F(FetchTest, OnlyAModeFromAnEarlierFetchIsReplaced) {
+  for (const char* name : {"fetched", "chosen"}) store(name, "text");
+  back_up();
+  for (const auto& [disk, bits] : {std::pair("older", 0640), {"newer", 0660}}) {
+    for (const std::string name : {"fetched", "chosen"}) run(filesystem->set_attributes("/d/" + name, {.mode = bits}));
+    copy_to(disk);
+  }
+  restore();
+  EXPECT_EQ(fetch("older"), 0U) << said;
+  world.run_for(1s);
+  run(filesystem->set_attributes("/d/chosen", {.mode = 0600}));
+  world.run_for(1s);
+  EXPECT_EQ(fetch("newer") + fetch("older"), 0U) << said;
+  EXPECT_EQ(mode("fetched"), 0660);
+  EXPECT_EQ(mode("chosen"), 0600);
+}
+
+TEST_F(FetchTest, VersionsThatDoNotFitStayAsTheyAreUntilTheNextFetch) {
+  const std::string large(5000, 'x');
+  store("file", "old");
+  store("db", header + "old");
+  store("db-journal", "old journal");
+  back_up();
+  store("file", large);
+  store("db", header + large);
+  copy_to("usb");
+  restore();
+  run(filesystem->set_directory_policy("/d", {.quota_bytes = 1000}));
+  EXPECT_EQ(fetch("usb"), 2U) << said;
+  EXPECT_EQ(text("file") + text("db") + text("db-journal"), "old" + header + "oldold journal");
+  EXPECT_EQ(kept("1/file") + kept("1/db"), "missingmissing");
+  run(filesystem->set_directory_policy("/d", {}));
+  EXPECT_EQ(fetch("usb"), 0U) << said;
+  EXPECT_TRUE(text("file") + text("db") == large + header + large) << said;
+}
+
+TEST_F(FetchTest, AnUndecidedVersionIsBesideTheNameAndLinked) {
+  store("file", "good");
+  back_up();
+  store("later", "text");
+  copy_to("usb");
+  const std::string copy = disks + "/usb/file";
+  const auto mtime = std::filesystem::last_write_time(copy);
+  std::ofstream(copy) << "evil";
+  std::filesystem::last_write_time(copy, mtime);
+  restore();
+  EXPECT_EQ(fetch("usb"), 0U) << said;
+  EXPECT_EQ(text("file.restored-1") + kept("1/file"), "goodgood");
+  EXPECT_TRUE(health().contains("/d/.gfs-fetch.kept"));
+}
+
+}  // namespace
+}  // namespace gfs::sim
