@@ -9,6 +9,8 @@
 #include "client_cli/client/mirror/fetch/fetch_back.h"
 #include "client_cli/client/mirror/mirror.h"
 #include "client_cli/client/transfer/target/disk_target.h"
+#include "master/backup/backup_file.h"
+#include "tests/sim/site/operator.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
@@ -139,8 +141,26 @@ TEST_F(FetchTest, APositionThatLagsDoesNotLetAnOlderMirrorWin) {
   copy_to("newer");
   ASSERT_EQ(::setxattr(marker.c_str(), kPosition, position.data(), position.size(), 0), 0);
   restore();
-  EXPECT_EQ(fetch("newer") + fetch("older"), 0U) << said;
+  for (const char* disk : {"newer", "older"}) EXPECT_EQ(fetch(disk), 0U) << said;
   EXPECT_EQ(text("file") + kept("1/file"), "sixtwo");
+}
+
+TEST_F(FetchTest, AnOlderMirrorDoesNotDisplaceWritesThatANewerOneHas) {
+  ASSERT_TRUE(put("/d/file", "old"));
+  world.run_for(1min);
+  ASSERT_TRUE(world.run(fetch_backup(*filesystem, false), 60s));
+  back_up();
+  for (const std::string disk : {"mid", "new"}) {
+    world.run_for(1min);
+    ASSERT_TRUE(put("/d/file", disk));
+    copy_to(disk);
+  }
+  world.run_for(2min);
+  restore();
+  EXPECT_EQ(fetch("new"), 0U) << said;
+  EXPECT_EQ(fetch("mid"), 0U) << said;
+  EXPECT_EQ(text("file") + kept("1/file"), "newmid") << said;
+  EXPECT_TRUE(said.contains("another mirror has shown it to be newer")) << said;
 }
 
 TEST_F(FetchTest, MirrorsWithoutOrdersAreRankedByPosition) {
@@ -167,7 +187,7 @@ TEST_F(FetchTest, OnlyAModeFromAnEarlierFetchIsReplaced) {
   world.run_for(1s);
   run(filesystem->set_attributes("/d/chosen", {.mode = 0600}));
   world.run_for(1s);
-  EXPECT_EQ(fetch("newer") + fetch("older"), 0U) << said;
+  for (const char* disk : {"newer", "older"}) EXPECT_EQ(fetch(disk), 0U) << said;
   EXPECT_EQ(mode("fetched"), 0660);
   EXPECT_EQ(mode("chosen"), 0600);
 }

@@ -251,6 +251,13 @@ class FetchBack {
           fmt::format("keeping {}, which differs from its copy: {}{}", source_.path(copy.name), verdict.why, kept));
     }
     if (copy.is_plain_file()) co_await fetch_access(theirs.main(), ours.main());
+    // An equal copy dates the writes that have survived the restore, so that an older mirror does not displace them.
+    for (Entry file : verdict.winner == Winner::both ? ours.files : std::vector<Entry>()) {
+      const Entry* equal = theirs.find(ours.suffix_of(file));
+      if (equal == nullptr || file.log || !has_surviving_writes(file, history_.restored_ms())) continue;
+      file.attributes = {.mtime_ms = equal->attributes.mtime_ms, .mtime_ns = equal->attributes.mtime_ns};
+      co_await into_->set_attributes(std::move(file));
+    }
   }
 
   // An encrypted database has no header, but its journal does.

@@ -43,15 +43,20 @@ Task<Origin> SourceHistory::origin_of(Entry present) {
   const std::uint64_t epoch = (present.inode.value >> 32) + 1;
   const bool is_new = epoch > log_.restored_to.epoch;
   if (is_new && present.is_plain_file()) co_return Origin::fetch;
-  const Filesystem::Details details = co_await source_.filesystem().details(source_.path(present.name));
-  const WallMs changed = to_ms(std::chrono::nanoseconds(details.ctime_ns));
-  const auto is_in = [changed](const auto& run) { return changed >= run.first && changed <= run.second; };
-  if (changed >= restored_ms() && std::ranges::none_of(runs_, is_in)) co_return Origin::later_change;
+  if (co_await last_change(present) == Origin::later_change) co_return Origin::later_change;
   if (is_new) co_return Origin::fetch;
   if (marker_.read.epoch == 0 || marker_.read.epoch >= log_.restored_to.epoch) co_return Origin::backup;
   // There was an earlier restore, whose surviving writes can no longer be recognized.
   if (epoch > marker_.read.epoch) co_return Origin::later_change;
   co_return present.is_plain_file() && !present.packed ? Origin::lost_log : Origin::backup;
+}
+
+Task<Origin> SourceHistory::last_change(Entry present) {
+  const Filesystem::Details details = co_await source_.filesystem().details(source_.path(present.name));
+  const WallMs changed = to_ms(std::chrono::nanoseconds(details.ctime_ns));
+  const auto is_in = [changed](const auto& run) { return changed >= run.first && changed <= run.second; };
+  if (changed < restored_ms()) co_return Origin::backup;
+  co_return std::ranges::any_of(runs_, is_in) ? Origin::fetch : Origin::later_change;
 }
 
 Standing SourceHistory::standing(Origin origin) const {

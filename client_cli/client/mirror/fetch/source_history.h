@@ -29,6 +29,7 @@ class SourceHistory {
   Task<> begin(Target& mirror, Target& into);
 
   Task<Origin> origin_of(Entry present);
+  Task<Origin> last_change(Entry present);  // by its ctime
   Standing standing(Origin origin) const;
   bool is_behind() const { return to_backup_ == Standing::behind || to_fetched_ == Standing::behind; }
   // The orders of another cluster come from another clock.

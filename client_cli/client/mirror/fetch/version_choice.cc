@@ -23,7 +23,7 @@ std::strong_ordering by_mtime(const Entry& copy, const Entry& present) {
 Task<Verdict> VersionChoice::decide(FileVersion copy, FileVersion present) {
   Origin origin = Origin::unknown;
   Overlap overlap = Overlap::same;
-  bool has_later_writes = false;
+  bool has_later_writes = false, is_dated = false;
   for (const Entry& file : copy.files) {
     if (copy.has_data(file) && present.find(copy.suffix_of(file)) == nullptr) overlap = Overlap::none;
   }
@@ -40,6 +40,7 @@ Task<Verdict> VersionChoice::decide(FileVersion copy, FileVersion present) {
                     found.error().message);
     }
     if (*found != Overlap::same) overlap = copy.is_database ? Overlap::none : *found;
+    is_dated = is_dated || (of_file == Origin::lost_log && co_await history_.last_change(file) == Origin::fetch);
     // A log only grows, so another log with its name is a later file, unless it has the very same size.
     if (of_file == Origin::lost_log && file.size > 0 && *found != Overlap::same && *found != Overlap::source_is_prefix)
       has_later_writes = has_later_writes || !file.log || (copied != nullptr && copied->size == file.size);
@@ -47,6 +48,8 @@ Task<Verdict> VersionChoice::decide(FileVersion copy, FileVersion present) {
   if (overlap == Overlap::same) co_return Verdict{};
   Verdict verdict = co_await choose(copy, present, origin, overlap);
   if (verdict.winner == Winner::copy && has_later_writes) verdict.winner = Winner::undecided;
+  if (verdict.winner == Winner::undecided && is_dated && (co_await rank(copy, present, origin)).of_all < 0)
+    verdict = {Winner::source, "another mirror has shown it to be newer"};
   verdict.loser_is_prefix = verdict.winner == Winner::source
                                 ? overlap == Overlap::copy_is_prefix
                                 : overlap == Overlap::source_is_prefix && copy.main().begin <= present.main().begin;
