@@ -166,7 +166,7 @@ def restore_old_file(site: Site, random: Random, longest_pause: float) -> None:
 
 
 def check_kept_versions(site: Site, restored_rows: dict[str, set[object]]) -> None:
-    """A fetch destroys no version of a database, and health names those that it keeps. The operator then removes them."""
+    """A fetch destroys no version of a database, and health names the kept ones. The operator then removes them."""
     paths = {row["path"] for row in site.cluster.json("find", "/site") if row["type"] == "file"}
     with connect(site) as client:
         for writer, rows in restored_rows.items():

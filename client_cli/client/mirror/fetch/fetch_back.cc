@@ -366,8 +366,8 @@ class FetchBack {
     return {{.name = name, .type = FileType::link, .target = std::move(target)}};
   }
 
-  // The journals reach their place before the main file, and the name is missing while they change. So an interrupted fetch
-  // leaves no mixture, and is repeated. With `is_atomic`, the name always shows one of the two versions.
+  // The journals reach their place before the main file, and the name is missing while they change. So an interrupted
+  // fetch leaves no mixture, and is repeated. With `is_atomic`, the name always shows one of the two versions.
   Task<> displace(FileVersion present, FileVersion copy, std::string place, bool is_atomic) {
     CHECK(place != present.name && (!is_atomic || present.files.size() == 1), "a displaced version stays whole");
     for (const Entry& file : present.files | std::views::reverse) {

@@ -104,8 +104,8 @@ Task<bool> VersionChoice::was_shortened(Entry present, Origin origin) {
       std::max(present.written_ms, present.attributes.mtime_ms);
 }
 
-// A mount reports a write a moment after fdatasync(), so two copies of a busy database can have the same order. Without an
-// order, their mtimes can even be reversed.
+// A mount reports a write a moment after fdatasync(), so two copies of a busy database can have the same order. Without
+// an order, their mtimes can even be reversed.
 Task<VersionChoice::Rank> VersionChoice::rank(FileVersion copy, FileVersion present, Origin origin) {
   constexpr WallMs kMtimeLagMs = 5000;
   const Entry &theirs = copy.main(), &ours = present.main();

@@ -68,7 +68,7 @@ Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there, std:
   if (was_closed) co_await target.complete(wanted.name);
   // A cluster counts that as a change, and drops the description.
   if (was_closed && !description.empty()) co_await copy_xattrs(xattrs, wanted.name, description);
-  // A copy from 0.6.0 gets an order only for a size limit. A cluster never stores an order that is later than its own time.
+  // A copy from 0.6.0 gets an order only for a size limit. A cluster stores no order later than its own time.
   const WallMs order = wanted.attributes.written_ms;
   const bool lacks_order =
       there && order != 0 && !marker_file.marker.restored &&
