@@ -16,9 +16,7 @@ inline bool has_surviving_writes(const Entry& present, WallMs restored_ms) {
 }
 
 // Returns the order for a fetched file, which must count neither as such a file nor as written after the restore.
-inline WallMs before_restore(WallMs order, WallMs restored_ms) {
-  return RestoredOrder(restored_ms).as_fetched(order);
-}
+inline WallMs before_restore(WallMs order, WallMs restored_ms) { return RestoredOrder(restored_ms).as_fetched(order); }
 
 // Whether the copy of such a file is the version that the backup had.
 inline bool predates_writes(const Entry& copy, const Entry& present, WallMs restored_ms) {
