@@ -9,6 +9,7 @@ Camera::Camera(Operator& op, LiveFiles& files, std::string name, Options options
 }
 
 Task<Duration> Camera::round() {
+  if (written() == 0 && options_.trash) co_await begin_turnover(kClipMax);
   const Step set_limit = [this]() -> Task<> {
     bus::SetExpiry ask{.path = directory_, .bytes = limit_};
     (void)co_await filesystem().set_expiry(std::move(ask));

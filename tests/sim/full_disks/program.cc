@@ -71,6 +71,18 @@ Task<> Program::remove(std::string path) {
   files_.remove(path);
 }
 
+Task<> Program::begin_turnover(std::uint64_t size) {
+  const std::string path = next_path();
+  const Bytes content = Bytes::of(draw_bytes(size));
+  const Step store = [&]() -> Task<> {
+    const std::shared_ptr<client::File> file = co_await filesystem().open(path, client::Filesystem::Open::create);
+    co_await file->write(0, content);
+    co_await file->close();
+  };
+  co_await insist("put " + path, store);
+  co_await remove(path);
+}
+
 std::string Program::draw_bytes(std::uint64_t size) {
   std::string bytes(size, '\0');
   for (std::size_t at = 0; at < size; at += sizeof(std::uint64_t)) {

@@ -39,6 +39,9 @@ class Program {
   // Repeats an idempotent step until it succeeds.
   Task<> insist(std::string what, Step step);
   Task<> remove(std::string path);
+  // Stores and removes a file, which the next ones replace. Until an area has such turnover, health rightly reports the
+  // early purge of its trash.
+  Task<> begin_turnover(std::uint64_t size);
   std::string draw_bytes(std::uint64_t size);
   std::string next_path() { return fmt::format("{}/{}", directory_, ++paths_); }
   client::Filesystem& filesystem() { return client_->filesystem; }

@@ -5,6 +5,7 @@ namespace gfs::sim::full_disks {
 using client::Filesystem;
 
 Task<Duration> Sensor::round() {
+  if (written() == 0) co_await begin_turnover(5 * kFileMax);
   const std::uint64_t count = random_.between(1, 5);
   random_.shuffle(stored_);
   std::vector<std::uint64_t> sizes;
