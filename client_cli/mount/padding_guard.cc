@@ -125,12 +125,22 @@ Task<> PaddingGuard::prepare_open(Node* node, std::uint64_t size, ThreadId threa
     if (is_growing(node->id)) co_await pages_dropped();
     co_return;
   }
-  const Instant until = begin_quiet(node->id).held_until;
-  if (queued_.contains(node->id)) co_await own_pages_dropped(node->id);
-  Quiet* quiet = held(node->id);
+  co_await hold_for_opener(node->id, thread);
+  if (!queued_.contains(node->id)) co_return;
+  // Until this invalidation is done, every read at the end of the file fails. Such a read cannot wait for it, because
+  // it needs the pages that the read has locked.
+  PROBE("an open waited for an invalidation behind a stuck read");
+  co_await kernel_.pages_drained();
+  co_await prepare_change(node->id);
+  co_await hold_for_opener(node->id, thread);
+}
+
+Task<> PaddingGuard::hold_for_opener(NodeId node, ThreadId thread) {
+  const Instant until = begin_quiet(node).held_until;
+  if (queued_.contains(node)) co_await own_pages_dropped(node);
+  Quiet* quiet = held(node);
   // A request with the id 0 may be another thread's, which has begun before the open.
-  if (thread != 0 && quiet != nullptr && quiet->held_until == until && !queued_.contains(node->id))
-    quiet->opener = thread;
+  if (thread != 0 && quiet != nullptr && quiet->held_until == until && !queued_.contains(node)) quiet->opener = thread;
 }
 
 Task<> PaddingGuard::prepare_lock(Node* node, std::uint64_t size, ThreadId thread) {

@@ -100,6 +100,8 @@ class PaddingGuard final : public Kernel {
   Quiet* held(NodeId node);
   Quiet& begin_quiet(NodeId node);
   void hold(Quiet& quiet);
+  // Begins a quiet time in which the thread's next request may lower the bound, unless invalidations stay queued.
+  Task<> hold_for_opener(NodeId node, ThreadId thread);
   void lower(Node& node, Quiet& quiet, std::uint64_t size, ThreadId thread);
   // Ends the quiet time, and sends the invalidations that were held back.
   void release(NodeId node);

@@ -145,7 +145,7 @@ void FileAppender::wait_a_little(Instant until) {
 
 Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
   Result<Landed> landed = co_await context_.meter.measure(Meter::Op::append, tries(flight)).outcome();
-  if (kept_ && landed && landed->reply.repeat) {
+  if (may_replay_ && landed && landed->reply.repeat) {
     Result<> stored = co_await check_still_stored(flight, landed->reply).outcome();
     if (!stored) landed = fail(std::move(stored));
   }

@@ -63,6 +63,9 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
     repeats_to_ = to;
     asked_ms_ = asked_ms;
   }
+  // Says that this process has made up the id, and repeats a record only while its append is still running. Such a
+  // record counts as appended even if it has been overwritten or truncated since.
+  void rule_out_replays() { may_replay_ = false; }
   // Says that a sync will follow the record with this sequence, so that its request can carry the sync.
   void expect_sync_after(std::uint64_t sequence) { sync_after_ = sequence; }
   Task<> sync();
@@ -122,6 +125,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   const std::shared_ptr<UnsyncedWrites> unsynced_;
 
   // State.
+  bool may_replay_ = kept_;
   std::uint64_t repeats_to_;
   std::int64_t asked_ms_;
   std::uint64_t next_sequence_;

@@ -75,6 +75,7 @@ Task<> AppendStream::send(Bytes record) {
   if (!appender_) {
     const client::AppendOptions options{.client = services_.writer};
     appender_ = std::make_shared<client::FileAppender>(connection.context, connection.writer, view_.info(), options);
+    appender_->rule_out_replays();
   }
   const auto locate = [this] { return appender_->now_ms(); };
   const std::int64_t asked_ms = co_await connection.persist<std::int64_t>(locate);
