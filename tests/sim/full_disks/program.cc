@@ -74,13 +74,13 @@ Task<> Program::remove(std::string path) {
 Task<> Program::begin_turnover(std::uint64_t size) {
   const std::string path = next_path();
   const Bytes content = Bytes::of(draw_bytes(size));
-  const Step store = [&]() -> Task<> {
+  const Step store_and_remove = [&]() -> Task<> {
     const std::shared_ptr<client::File> file = co_await filesystem().open(path, client::Filesystem::Open::create);
     co_await file->write(0, content);
     co_await file->close();
+    (void)co_await filesystem().remove_now(path);
   };
-  co_await insist("put " + path, store);
-  co_await remove(path);
+  for (int round = 0; round < 2; ++round) co_await insist("put and rm " + path, store_and_remove);
 }
 
 std::string Program::draw_bytes(std::uint64_t size) {

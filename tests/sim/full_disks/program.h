@@ -39,7 +39,7 @@ class Program {
   // Repeats an idempotent step until it succeeds.
   Task<> insist(std::string what, Step step);
   Task<> remove(std::string path);
-  // Stores and removes a file, which the next ones replace. Until an area has such turnover, health rightly reports the
+  // Removes a file and replaces it, and leaves nothing. Until an area has such turnover, health rightly reports the
   // early purge of its trash.
   Task<> begin_turnover(std::uint64_t size);
   std::string draw_bytes(std::uint64_t size);
