@@ -89,10 +89,11 @@ Task<> WriteBarrier::compare(InodeId file, ChunkHandle handle, Contents contents
   const std::uint64_t size = inode->size;
   if (contents.length > 0 && chunk->index * state_.chunk_size() + contents.length > size) {
     PROBE("a file had grown when it was about to be removed");
-    const SetSizeOp growth = co_await syncer_.sync(file, kChunksMax - 1);
+    const Result<SetSizeOp> growth = co_await syncer_.sync(file, kChunksMax - 1).outcome();
+    if (!growth) co_await fail(Code::conflict, "file {} may have grown: {}", file, growth.error().text());
     // Otherwise only some members had those bytes, so they were never acknowledged.
-    if (growth.size > size) {
-      (void)co_await journal_.commit(growth);
+    if (growth->size > size) {
+      (void)co_await journal_.commit(*growth);
       co_await fail(Code::conflict, "file {} has grown", file);
     }
   }

@@ -7,9 +7,8 @@ namespace gfs::master {
 
 Task<> InputRemover::remove_due(std::vector<InodeId> files) {
   constexpr Duration kRemovalAwaited = 500ms;
-  // A mount reports a writer that has opened its file before it was watched. The writer would get an error.
   std::erase_if(files, [this](InodeId file) {
-    return removable_name(state_, file).value == 0 || settings_.open.is_written(file) || retry_at_.contains(file) ||
+    return removable_name(state_, file).value == 0 || may_be_open_on_a_mount(file) || retry_at_.contains(file) ||
            removals_.flies(file);
   });
   if (files.empty() || !may_remove_any()) co_return;
@@ -26,6 +25,7 @@ Task<> InputRemover::remove_due(std::vector<InodeId> files) {
 
 Task<> InputRemover::run() {
   constexpr std::size_t kExaminedPerSecond = 4096;
+  began_ = journal_.now();
   DirectoryGroups::Key in_group;
   for (InodeId after;;) {
     co_await executor_.sleep(1s);
@@ -44,6 +44,14 @@ Task<> InputRemover::run() {
     in_group = group == groups.end() ? DirectoryGroups::Key() : group->first;
     (void)co_await remove_due(std::move(files)).outcome();
   }
+}
+
+// A mount reports the writers that opened their files before they were watched, and repeats that to a new leader.
+bool InputRemover::may_be_open_on_a_mount(InodeId file) const {
+  if (state_.mounts().all().empty()) return false;
+  const bool awaits_reports =
+      state_.names().inode(file)->written <= began_ && journal_.now() < began_ + bus::MountLook::kOpenMs / 2;
+  return awaits_reports || !settings_.open.is_complete() || settings_.open.is_written(file);
 }
 
 Task<> InputRemover::remove(InodeId file) {

@@ -32,6 +32,8 @@ class InputRemover {
 
  private:
   bool may_remove_any() const { return !state_.restored().is_unsettled() && settings_.held_back().empty(); }
+  // Such a writer would lose nothing that it has synced, but its next write would fail.
+  bool may_be_open_on_a_mount(InodeId file) const;
   Task<> remove(InodeId file);
   // Commits the files that pass the barrier in one turn of the loop together.
   Task<> commit(std::uint64_t batch);
@@ -43,6 +45,7 @@ class InputRemover {
   std::map<InodeId, Instant> retry_at_;                    // files that have not passed the barrier
   std::map<std::uint64_t, std::vector<InodeId>> batches_;  // that wait for their commit
   std::uint64_t last_batch_ = 0;
+  WallMs began_ = 0;  // this leadership, in the master's time
   SingleFlight<std::uint64_t> commits_;
   SingleFlight<InodeId> removals_;
 };

@@ -172,6 +172,19 @@ TEST_F(RemovalProof, AMountCannotStoreIntoARemovedPackedFile) {
   EXPECT_EQ(errno_of(run(file->close()).error()), ESTALE);
 }
 
+TEST_F(RemovalProof, AFileThatAMountHasOpenStaysThroughAnElection) {
+  store("log");
+  world.run_for(2s);
+  file = run(calls().open("log", Access::write)).value();  // no group watches it yet
+  world.run_for(5s);
+  ASSERT_EQ(take(), "first");
+  acknowledge();
+  elect_another_leader();
+  world.run_for(60s);
+  EXPECT_TRUE(exists("log"));
+  EXPECT_TRUE(run(file->write(0, "FIRST")) && run(file->close()));
+}
+
 TEST_F(RemovalProof, AnOrdinaryRemovalStopsNoWriter) {
   UnclaimedWriter writer = store("log");
   ASSERT_TRUE(run(writer.append(" second")) && run(scene.client().remove(in_cluster("log"))));
