@@ -70,9 +70,9 @@ ChunkPlacer::WithRoom ChunkPlacer::count_with_room() const {
     if (!servers_.up(id, now()) || state_.directives().spared(id, state_.time_at(now()))) continue;
     const SpaceAccount account = server.account();
     const bool fits = fits_on_a_disk(server, settings_.room);
-    const bool has_deleted_data = account.after_purging() > account.now.free;
+    const std::uint64_t purged = account.after_purging() - std::min(account.garbage, server.refused_garbage_bytes);
     count.now += fits ? 1 : 0;
-    count.after_purging += fits || (has_deleted_data && account.after_purging() >= settings_.room) ? 1 : 0;
+    count.after_purging += fits || (purged > account.now.free && purged >= settings_.room) ? 1 : 0;
   }
   return count;
 }

@@ -33,6 +33,7 @@ std::size_t Layout::records() const {
 
 // The tables with a row for each chunk are swept in steps. A pause of a second would cost this master its leadership.
 void Layout::tick() {
+  purges.tick();
   constexpr std::size_t kSweptPerTick = 30'000, kDeadRecordsMax = 100'000;
   if ((sweeping_.empty() && records() <= sweep_above_) || restores.awaits_search()) return;
   auto gone = [this](ChunkHandle handle) {

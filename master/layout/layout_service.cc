@@ -111,7 +111,6 @@ Task<bus::LocatePacked::Reply> LayoutService::locate_packed(bus::LocatePacked as
 template <class Ask, class Reply>
 Task<Reply> LayoutService::with_room(Task<Reply> (LayoutService::*locate)(Ask, bus::Caller), Ask ask,
                                      bus::Caller caller) {
-  if (ask.failed.value != 0) (void)co_await layout_.purges.wait(ask.inode);
   while (true) {
     Result<Reply> located = co_await (this->*locate)(ask, caller).outcome();
     const Code code = located ? Code::ok : located.error().code;
@@ -131,6 +130,8 @@ Task<bus::LocateForAppend::Reply> LayoutService::locate_for_append(bus::LocateFo
 Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus::Caller caller) {
   if (ask.index >= kChunksMax)
     co_await fail(Code::too_large, "chunk {} of a file: at most {} are possible", ask.index, kChunksMax);
+  if (ask.failed.value != 0)
+    co_await layout_.purges.wait_if_refused(ask.inode, state_.chunks().at(ask.inode, ask.index));
   co_await layout_.truncation.conclude(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.check_kept(ask.inode, ask.index);
@@ -167,6 +168,8 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
 }
 
 Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForAppend ask, bus::Caller caller) {
+  if (const std::uint32_t end = state_.chunks().end(ask.inode); ask.failed.value != 0 && end > 0)
+    co_await layout_.purges.wait_if_refused(ask.inode, state_.chunks().at(ask.inode, end - 1));
   co_await layout_.truncation.conclude(ask.inode);
   const Inode* inode = co_await state_.names().file(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
@@ -272,6 +275,7 @@ Task<bus::Done> LayoutService::chunk_sealed(bus::ChunkSealed ask, bus::Caller ca
 Task<bus::AccuseMember::Reply> LayoutService::accuse_member(bus::AccuseMember ask, bus::Caller) {
   const ChunkHandle handle = ask.handle;
   if (!state_.chunks().has(handle)) co_await fail(Code::not_found, "chunk {} no longer exists", handle);
+  if (static_cast<Code>(ask.code) == Code::no_space) layout_.purges.note_refused(handle);
   const bool changed = co_await layout_.failures.reported_by_primary(std::move(ask));
   if (changed) group_.spawn(layout_.activator.activate(handle));
   const std::optional<Chunk> chunk = state_.chunks().find(handle);

@@ -45,7 +45,7 @@ class LayoutService {
   const RestorePlanner& restores() const { return layout_.restores; }
 
  private:
-  // Calls `locate`, and waits for a purge if it, or the writer's last write, may have failed for lack of space.
+  // Calls `locate`, and again after a purge if it may have failed for lack of space.
   template <class Ask, class Reply>
   Task<Reply> with_room(Task<Reply> (LayoutService::*locate)(Ask, bus::Caller), Ask ask, bus::Caller caller);
   Task<bus::ChunkLayout> make_writable(bus::LocateForWrite ask, bus::Caller caller);

@@ -3,7 +3,8 @@
 // Readers can delay a purge by half a minute (repair/located_chunks.h), which is as long as a client tries. The waiting
 // requests count as making progress, so their deadlines do not pass.
 //
-// The writers of one shortage wait for kLongest in all. After that they get their errors at once, until there is room.
+// The writers of one shortage wait for kLongest in all. After that they get their errors at once, until there is room,
+// or no deleted data is left that would make it.
 //
 // Owned by Layout; lives on its loop.
 #pragma once
@@ -11,6 +12,7 @@
 #include <map>
 
 #include "master/layout/chunk_placer.h"
+#include "master/layout/recent_chunks.h"
 
 namespace gfs::master {
 
@@ -23,19 +25,22 @@ class PurgeWait {
 
   // Returns whether it has waited, and a chunk of the file fits now.
   Task<bool> wait(InodeId file);
+  // The same, but only if a member has just refused a write to this chunk for lack of space.
+  Task<> wait_if_refused(InodeId file, ChunkHandle handle);
+  void note_refused(ChunkHandle handle) { refused_.note(handle, executor_.now()); }
+  // Ends the shortages that are over.
+  void tick();
   bool has_waiters() const { return executor_.now() < waiting_until_; }
 
  private:
-  struct Shortage {
-    Instant first{}, last{};  // when a writer met it
-  };
-
   const MasterState& state_;
   const ChunkPlacer& placer_;
   Executor& executor_;
 
-  std::map<std::size_t, Shortage> shortages_;  // by the number of servers that a chunk needs
+  std::map<std::size_t, Instant>
+      shortages_;  // when a writer first met them, by the number of servers that a chunk needs
   Instant waiting_until_{};
+  RecentChunks refused_{10s};
 };
 
 }  // namespace gfs::master

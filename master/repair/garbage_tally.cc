@@ -101,8 +101,9 @@ bool GarbageTally::has_figures(ServerId server) const {
 void GarbageTally::publish(ServerId server) {
   const Tally& tally = tallies_[server];
   const std::int64_t unreported = tally.in_heartbeat < 0 ? 0 : tally.in_planner - tally.in_heartbeat;
-  const std::int64_t bytes = static_cast<std::int64_t>(planner_.counts(server).bytes) + unreported;
-  servers_.note_garbage(server, std::max<std::int64_t>(bytes, 0));
+  const GarbagePlanner::Counts counts = planner_.counts(server);
+  const std::int64_t bytes = static_cast<std::int64_t>(counts.bytes) + unreported;
+  servers_.note_garbage(server, std::max<std::int64_t>(bytes, 0), counts.refused_bytes);
 }
 
 }  // namespace gfs::master

@@ -325,8 +325,11 @@ bool ServerTable::has_room_for(ServerId id, const CopyNeed& need, Instant now) c
          (need.is_urgent ? account.spare_when_urgent() : account.spare_now()) >= need.bytes;
 }
 
-void ServerTable::note_garbage(ServerId id, std::uint64_t bytes) {
-  if (const auto found = servers_.find(id); found != servers_.end()) found->second.garbage_bytes = bytes;
+void ServerTable::note_garbage(ServerId id, std::uint64_t bytes, std::uint64_t refused) {
+  const auto found = servers_.find(id);
+  if (found == servers_.end()) return;
+  found->second.garbage_bytes = bytes;
+  found->second.refused_garbage_bytes = refused;
 }
 
 void ServerTable::note_removed(ServerId id, std::uint64_t bytes) {

@@ -78,6 +78,7 @@ struct Server {
   std::uint64_t recent = 0;                    // chunks placed there since its last heartbeat
   ServerSpace space;
   std::uint64_t garbage_bytes = 0, removed_bytes = 0;  // as in SpaceAccount
+  std::uint64_t refused_garbage_bytes = 0;             // of the garbage: it waits for an operator's permission
   std::uint64_t copying_bytes = 0;                     // of the copies to it that are running
   std::array<std::uint64_t, 2> copied_bytes{};         // of those that ended since its last two heartbeats
 
@@ -164,7 +165,7 @@ class ServerTable {
   // which may use the reserve.
   bool has_room_for(ServerId server, const CopyNeed& need, Instant now) const;
   // These change the server's SpaceAccount.
-  void note_garbage(ServerId server, std::uint64_t bytes);
+  void note_garbage(ServerId server, std::uint64_t bytes, std::uint64_t refused);
   void note_removed(ServerId server, std::uint64_t bytes);
   void begin_copy(ServerId target, std::uint64_t bytes);
   void end_copy(ServerId target, std::uint64_t bytes);

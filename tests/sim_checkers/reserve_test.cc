@@ -180,6 +180,21 @@ TEST_F(Reserve, AWriterWaitsBeyondItsDeadlineOnlyIfAPurgeWillMakeRoom) {
   EXPECT_GT(world.now() - begun, 20s);
 }
 
+TEST_F(Reserve, AWriterThatNeedsNoSpaceDoesNotWaitForAPurge) {
+  fill(12);
+  const std::shared_ptr<client::File> file =
+      world.run(filesystem->open(clip(0), client::Filesystem::Open::create)).value();
+  ASSERT_TRUE(world.run(file->write(0, Bytes::of(std::string("old")))) && world.run(file->sync()));
+  for (removed = 1; removed < written; ++removed) ASSERT_TRUE(world.run(ClusterTest::read(*filesystem, clip(removed))));
+  for (int i = 0; i < 4; ++i) cluster->disk(i).set_capacity(cluster->disk(i).used() + kMiB * 3 / 4);
+  for (removed = 1; removed < written; ++removed) ASSERT_TRUE(world.run(filesystem->remove_now(clip(removed))));
+  world.run_for(2s);
+  ASSERT_TRUE(world.run(filesystem->revoke_lease(world.run(filesystem->chunks(clip(0)))->at(0).handle)));
+  const Instant begun = world.now();
+  ASSERT_TRUE(world.run(file->write(0, Bytes::of(std::string("new")))) && world.run(file->sync(), 120s));
+  EXPECT_LT(world.now() - begun, 5s);
+}
+
 TEST_F(Reserve, AMachineInMaintenanceRaisesNoAlarmAboutSpace) {
   fill(82);
   const ServerId server = last_machine().server.value_or(bus::ServerInfo()).server;

@@ -48,7 +48,9 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
   if (const std::optional<Error> refused = tries.key.after(from, error, masters_.all()))
     return fail(tries.attempts.give_up(*refused));
   const bool lacks_space = SpaceWait::names_full_servers(error);
-  if (lacks_space && !waits_for_space()) return fail(Error{Code::no_space, error.message, error.why});
+  // The master itself may have waited for a purge beyond the deadline.
+  const bool is_late = space_wait_ && endpoint_.executor().now() >= tries.deadline;
+  if (lacks_space && (!waits_for_space() || is_late)) return fail(Error{Code::no_space, error.message, error.why});
   Error last = error;
   // The address of a removed master may have been given to another cluster.
   if (error.code == Code::wrong_cluster && masters_.several()) {
