@@ -71,6 +71,11 @@ struct FetchTest : ClusterTest {
   }
 
   std::string text(const std::string& name) { return get("/d/" + name).value_or("missing"); }
+  std::string on_disk(const std::string& name) {
+    std::string line;
+    std::getline(std::ifstream(disks + "/" + name), line);
+    return line;
+  }
   std::string kept(const std::string& name) { return text(".gfs-fetch.kept/" + name); }
   std::int64_t mode(const std::string& name) { return world.run(filesystem->stat("/d/" + name), 60s).value().mode; }
   std::string health() {
@@ -84,6 +89,39 @@ struct FetchTest : ClusterTest {
   std::string disks = std::filesystem::temp_directory_path() / "gfs-fetch-XXXXXX", said;
   std::function<void()> restore;
 };
+
+TEST_F(FetchTest, AMirrorFindsAPackedFileWhoseEventItHasMissed) {
+  for (const char* name : {"ordered", "unordered"}) store(name, "old");
+  copy_to("usb");
+  const std::string unordered = disks + "/usb/unordered";
+  ASSERT_EQ(::removexattr(unordered.c_str(), kOrder), 0);  // as 0.6.0 has copied it
+  for (const char* name : {"ordered", "unordered"}) store(name, "new");
+  ASSERT_TRUE(world.run(filesystem->stat("/d/unordered"), 60s).value().packed);
+  run(filesystem->set_attributes("/d/unordered", {.mode = 0600}));  // must not give the old bytes the new order
+  run(filesystem->remove_cursor(mirror::cursor_name("usb")));
+  copy_to("usb");
+  EXPECT_EQ(on_disk("usb/ordered"), "new");
+
+  ASSERT_EQ(::removexattr((disks + "/usb/ordered").c_str(), kOrder), 0);
+  const auto usb = target("usb");
+  mirror::MarkerFile file(*usb);
+  run(file.load());
+  file.marker.verified_ms -= to_ms(8 * 24h);
+  run(file.save());
+  copy_to("usb");
+  EXPECT_EQ(on_disk("usb/unordered"), "new");
+  EXPECT_GT(::getxattr((disks + "/usb/ordered").c_str(), kOrder, nullptr, 0), 0) << "an equal copy is read only once";
+}
+
+TEST_F(FetchTest, TheScanAfterARestoreLeavesANewerPackedCopy) {
+  store("file", "old");
+  back_up();
+  store("file", "new");
+  copy_to("usb");
+  restore();
+  copy_to("usb");
+  EXPECT_EQ(on_disk("usb/file"), "new");
+}
 
 TEST_F(FetchTest, AReplacedVersionIsKeptAndNamedByHealth) {
   store("file", "old");

@@ -56,7 +56,7 @@ void EventReader::note(const bus::Event& event, bus::EventPosition since) {
   const std::optional<std::string> name = kind == "snapshot.created" ? std::nullopt : name_of(event.path);
   const std::optional<std::string> new_name =
       renamed || kind == "snapshot.created" ? name_of(event.target) : std::nullopt;
-  Work work{.since = since, .doubt = raises_doubt(kind) ? Doubt::all : Doubt::none};
+  Work work{.since = since, .doubt = raises_doubt(kind) ? Doubt::changed : Doubt::none};
   work.deep = !kind.starts_with("file.") && !kind.starts_with("chunk.") && kind != "dir.attributes";
   if (name && new_name) return renames_.add(work.derive(*name), *new_name, event);
   if (!name && !new_name) return;

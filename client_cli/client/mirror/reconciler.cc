@@ -176,7 +176,11 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
 }
 
 Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work work, bool listed) {
-  if (work.doubt == Doubt::unpacked && source.packed) work.doubt = Doubt::none;
+  // No server hashes a packed file, so verifying it costs as much as copying it. Its recorded order saves that. After a
+  // restore, a copy that differs is left to the fetch.
+  const bool has_same_order = there && there->written_ms != 0 && there->written_ms == source.written_ms;
+  if (work.doubt == Doubt::routine && source.packed && (has_same_order || context_.marker_file.marker.restored))
+    work.doubt = Doubt::none;
   // The master's size lacks the latest writes. A mirror that ends cannot wait for their event.
   if (there && !source.packed && !context_.continuous()) {
     const Result<bus::FileInfo> now =
@@ -184,15 +188,15 @@ Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work
     if (now) source.size = now->size;
   }
   const bool looks_equal = there && transfer::same_content(source, *there);
-  if (looks_equal && context_.has_other_order(source, *there)) work.doubt = Doubt::all;
-  if (looks_equal && source.has_xattrs && co_await context_.lacks_description(source, *there)) work.doubt = Doubt::all;
+  if (looks_equal && context_.has_other_order(source, *there)) work.doubt = Doubt::changed;
+  if (looks_equal && source.has_xattrs && co_await context_.lacks_description(source, *there))
+    work.doubt = Doubt::changed;
   const bool was_closed =
       !source.log && !source.incomplete && ((there && there->incomplete) || copiers_.open_copies.has(work.name));
   // The size does not show whether the copy on a disk has the gaps of a log.
   const bool may_have_gaps = source.log && source.size > context_.chunk_size() && !context_.target.has_chunks();
   const bool equal = looks_equal && work.doubt == Doubt::none && !work.has_companion && !was_closed && !may_have_gaps;
-  if (equal && (listed || !source.log))
-    co_return co_await context_.update_attributes(std::move(source), std::move(there));
+  if (equal && (listed || !source.log)) co_return co_await context_.update_unread(std::move(source), *std::move(there));
   if (source.log && there && (source.has_xattrs || there->has_xattrs))
     co_await context_.copy_xattrs(co_await context_.source.xattrs(work.name), work.name);
   if (there && there->size > 0 && source.size == 0 && !source.log && !source.incomplete)
@@ -215,8 +219,8 @@ Task<bool> Reconciler::leave_to_database(const Pair& pair, Work work) {
   if (!main || !are_files || !co_await copiers_.databases.is_database(*main)) co_return false;
   const Pair database = co_await look_up(*main);
   if (database.source && database.source->is_plain_file() && !database.source->log) {
-    const bool is_equal = source && there && transfer::same_content(*source, *there) && work.doubt == Doubt::none &&
-                          !source->incomplete && !there->incomplete && !context_.has_other_order(*source, *there);
+    const bool is_equal = source && there && context_.is_current(*source, *there, work.doubt) && !source->incomplete &&
+                          !there->incomplete;
     if (is_equal || (!there && !is_copied_companion(work.name))) co_return true;
     Work whole = work.derive(*main);
     whole.has_companion = true;

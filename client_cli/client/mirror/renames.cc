@@ -32,8 +32,8 @@ Task<> Renames::apply() {
     Work from = rename.from, to = rename.from.derive(rename.to);
     from.failures = to.failures = 0;
     from.deep = to.deep = true;
-    from.doubt = Doubt::all;
-    to.doubt = renamed == true && rename.is_directory ? Doubt::none : Doubt::all;
+    from.doubt = Doubt::changed;
+    to.doubt = renamed == true && rename.is_directory ? Doubt::none : Doubt::changed;
     backlog.add(Lane::compare, std::move(from));
     backlog.add(Lane::compare, std::move(to));
   }

@@ -210,7 +210,7 @@ void Run::start_scan(bus::EventPosition since) {
   scan_started_ = context_.executor.now();
   scan_verifies_ = is_older(context_.marker_file.marker.verified_ms, kVerifyEvery, context_.executor.wall_now());
   context_.backlog.add(Lane::walk,
-                       {.since = since, .doubt = scan_verifies_ ? Doubt::unpacked : Doubt::none, .scan = true});
+                       {.since = since, .doubt = scan_verifies_ ? Doubt::routine : Doubt::none, .scan = true});
 }
 
 bool Run::is_finished() const { return events_read_ && !in_round_ && context_.backlog.summary().stuck; }

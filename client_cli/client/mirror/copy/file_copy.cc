@@ -4,7 +4,6 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/whole/version_reader.h"
 
 namespace gfs::mirror {
@@ -132,25 +131,23 @@ Task<bool> FileCopy::update_in_place(const Work& work, ClusterFile& source, cons
   Entry wanted = entry_of(work.name, source.info());
   wanted.size = source.size();
   wanted.attributes = context_.target.storable(wanted);
-  const bool is_equal = work.doubt == Doubt::none && transfer::same_content(wanted, there) &&
-                        (wanted.incomplete || !there.incomplete) && !context_.has_other_order(wanted, there);
+  const bool is_equal = context_.is_current(wanted, there, work.doubt) && (wanted.incomplete || !there.incomplete);
   if (wanted.has_xattrs && co_await context_.lacks_description(wanted, there)) co_return false;
-  if (!is_equal) {
-    const bool may_extend = there.incomplete && !there.log;
-    if (!may_extend || !co_await staging_.extend(source, there, work.doubt != Doubt::none || !wanted.incomplete))
-      co_return false;
-    const Staged extended{source.info().path, wanted, there.name};
-    if (!wanted.incomplete && !co_await staging_.verify(extended, true)) co_return false;
-    ++context_.totals.files;
+  if (is_equal) {
+    if (there.name == work.name) co_await context_.update_unread(std::move(wanted), there);
+    co_return true;
   }
+  const bool may_extend = there.incomplete && !there.log;
+  if (!may_extend || !co_await staging_.extend(source, there, work.doubt != Doubt::none || !wanted.incomplete))
+    co_return false;
+  const Staged extended{source.info().path, wanted, there.name};
+  if (!wanted.incomplete && !co_await staging_.verify(extended, true)) co_return false;
+  ++context_.totals.files;
   Entry known = there;
-  if (!is_equal) known.attributes.mtime_ms = bus::Attributes::kKeepTime;  // the writes have changed it
-  if (there.name == work.name) {
-    co_await context_.update_attributes(std::move(wanted), std::move(known));
-  } else if (!is_equal) {
-    wanted.name = there.name;
-    co_await context_.target.set_attributes(std::move(wanted));
-  }
+  known.attributes.mtime_ms = bus::Attributes::kKeepTime;  // the writes have changed it
+  wanted.name = there.name;
+  co_await (there.name == work.name ? context_.update_attributes(wanted, known)
+                                    : context_.target.set_attributes(wanted));
   co_return true;
 }
 

@@ -31,7 +31,7 @@ Task<std::optional<bool>> LogShipper::open_source(std::optional<Entry> there, Do
     const auto compared = compared_.find(source_->info().inode);
     const std::uint64_t known = revision_ = compared == compared_.end() ? 0 : compared->second;
     revision_ = co_await read_revision();
-    if (revision_ != known) doubt = Doubt::all;
+    if (revision_ != known) doubt = Doubt::changed;
     if (!there || co_await is_start_of(context_.target, name_, *source_, layout_, doubt != Doubt::none)) co_return true;
   }
   const bool has_gaps = layout_.is_gapless() && there->size > source_->begin() &&

@@ -148,7 +148,7 @@ Work Backlog::begin(Work work) {
 void Backlog::finish(Work work, const Result<>& result) {
   running_.erase(work.id);
   ++finished_;
-  if (work.doubt == Doubt::all && (doubted_.empty() || doubted_.back() != work.name)) doubted_.push_back(work.name);
+  if (work.doubt == Doubt::changed && (doubted_.empty() || doubted_.back() != work.name)) doubted_.push_back(work.name);
   if (doubted_.size() > kDoubtsRemembered) doubted_.pop_front();
   if (result) return wake();
   ++failed_;
@@ -231,12 +231,12 @@ void Backlog::carry_doubts(const Work& from, const std::string& to) {
   const auto carry = [&](const std::string& name, bus::EventPosition since) {
     moved.push_back({.name = to + name.substr(from.name.size()),
                      .since = std::min(since, from.since),
-                     .doubt = Doubt::all,
+                     .doubt = Doubt::changed,
                      .deep = true});
   };
   for (const Lane lane : {Lane::compare, Lane::walk, Lane::resume}) {
     for (const std::string& name : names_at_or_below(lane, from.name)) {
-      if (const Work& work = queue(lane).at(name); work.doubt == Doubt::all) carry(name, work.since);
+      if (const Work& work = queue(lane).at(name); work.doubt == Doubt::changed) carry(name, work.since);
     }
   }
   for (const std::string& name : doubted_) {

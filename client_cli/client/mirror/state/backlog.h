@@ -29,8 +29,12 @@ enum class Lane : std::uint8_t {
   log,      // copy the new records of a log
 };
 
-// Which files must be compared by content even if their size and time are equal.
-enum class Doubt : std::uint8_t { none, unpacked, all };
+// Why a file must be compared by content even if it has the size and time of its copy.
+enum class Doubt : std::uint8_t {
+  none,
+  routine,  // a scan verifies the whole tree
+  changed,  // an event, or the copy, shows a change
+};
 
 inline bool is_lack_of_space(Code code) { return code == Code::no_space || code == Code::quota_exceeded; }
 

@@ -68,15 +68,27 @@ Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there, std:
   if (was_closed) co_await target.complete(wanted.name);
   // A cluster counts that as a change, and drops the description.
   if (was_closed && !description.empty()) co_await copy_xattrs(xattrs, wanted.name, description);
-  // A copy from 0.6.0 gets an order only for a size limit. A cluster stores no order later than its own time.
   const WallMs order = wanted.attributes.written_ms;
-  const bool lacks_order =
-      there && order != 0 && !marker_file.marker.restored &&
-      (target.has_chunks() ? (wanted.size_limited || there->size_limited) && there->written_ms > order
-                           : (wanted.size_limited || there->written_ms != 0) && there->written_ms != order);
-  if (was_closed || lacks_order || (there && has_other_order(wanted, *there)) ||
+  const bool records_order = there && order != 0 && there->written_ms != order && !marker_file.marker.restored;
+  if (was_closed || records_order ||
       !transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes()))
     co_await target.set_attributes(std::move(wanted));
+}
+
+Task<> Context::update_unread(Entry wanted, Entry there) {
+  if (wanted.attributes.written_ms != 0) wanted.attributes.written_ms = there.written_ms;
+  return update_attributes(std::move(wanted), std::move(there));
+}
+
+// A restore makes orders incomparable, and a cluster stores none from its future.
+bool Context::has_other_order(const Entry& wanted, const Entry& there) const {
+  const WallMs order = target.storable(wanted).written_ms;
+  const bool fits = !target.has_chunks() || order <= std::max(executor.wall_now(), there.written_ms);
+  return order != 0 && there.written_ms != 0 && there.written_ms != order && fits && !marker_file.marker.restored;
+}
+
+bool Context::is_current(const Entry& wanted, const Entry& there, Doubt doubt) const {
+  return doubt == Doubt::none && transfer::same_content(wanted, there) && !has_other_order(wanted, there);
 }
 
 Task<> Context::copy_xattrs(transfer::Xattrs wanted, std::string name, std::string description) const {

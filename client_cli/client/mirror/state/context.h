@@ -56,16 +56,15 @@ struct Context {
   Task<bool> make_directories(std::string name) const;
   // Gives the copy `there`, whose content is right, the attributes of `wanted`, and completes it if its source was closed.
   Task<> update_attributes(Entry wanted, std::optional<Entry> there, std::string description = {});
+  // The same for a copy that was not read. It keeps its order, which must always be that of its bytes.
+  Task<> update_unread(Entry wanted, Entry there);
   // An object's description is added only from `description`, which is Staged::description. The description in `wanted`
   // may be of newer content, so it can only confirm the one that the copy has.
   Task<> copy_xattrs(transfer::Xattrs wanted, std::string name, std::string description = {}) const;
-  // Whether the copy records another write than the last one of its source. A restore makes orders incomparable, and a
-  // cluster stores none from the future.
-  bool has_other_order(const Entry& wanted, const Entry& there) const {
-    const WallMs order = target.storable(wanted).written_ms;
-    return order != 0 && there.written_ms != 0 && there.written_ms != order && order <= executor.wall_now() &&
-           !marker_file.marker.restored;
-  }
+  // Whether the copy records another write than the last one of its source.
+  bool has_other_order(const Entry& wanted, const Entry& there) const;
+  // Whether the copy counts as equal without being read.
+  bool is_current(const Entry& wanted, const Entry& there, Doubt doubt) const;
   // Whether the source is an object, and its copy has no description or a different one.
   Task<bool> lacks_description(Entry wanted, Entry there) const;
 

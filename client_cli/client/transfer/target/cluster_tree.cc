@@ -41,8 +41,7 @@ Entry entry_of(std::string name, const bus::FileInfo& info) {
             info.replicas,
             client::special_text(info.special),
             info.inode};
-  return {std::move(node), info.begin,  info.appends,    info.packed,
-          info.incomplete, info.xattrs, info.written_ms, info.size_limited};
+  return {std::move(node), info.begin, info.appends, info.packed, info.incomplete, info.xattrs, info.written_ms};
 }
 
 Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std::string path) {

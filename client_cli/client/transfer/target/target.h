@@ -29,8 +29,7 @@ struct Entry : Node {
   bool packed = false;      // the file has not been written to since it was stored
   bool incomplete = false;  // its writer has not closed it; in a mirror, it is the copy of such a file
   bool has_xattrs = false;
-  std::int64_t written_ms = 0;  // these two as in bus::FileInfo
-  bool size_limited = false;
+  std::int64_t written_ms = 0;  // as in bus::FileInfo
 
   bool is_plain_file() const { return type == FileType::file && special.empty(); }
 };
