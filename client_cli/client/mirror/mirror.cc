@@ -81,8 +81,7 @@ Task<> Mirror::copy_once(Pairing& pairing, bus::EventPosition start) {
 }
 
 Task<> Mirror::remove_snapshot() {
-  Result<bus::RemoveSnapshot::Reply> removed = co_await source_.remove_snapshot(cursor_name(options_.name)).outcome();
-  if (!removed && removed.error().code != Code::not_found) co_await fail(std::move(removed));
+  return transfer::unless_absent(source_.remove_snapshot(cursor_name(options_.name)));
 }
 
 }  // namespace gfs::mirror

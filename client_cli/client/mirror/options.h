@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <utility>
 
 #include "base/time.h"
 #include "client_cli/client/mirror/state/turnover.h"

@@ -53,16 +53,12 @@ class TreeRollback {
   using Difference = bus::CompareTrees::Difference;
   using Change = bus::CompareTrees::Change;
 
-  static std::string path_in(const std::string& top, const std::string& name) {
-    return name.empty() ? top : join(top, name);
-  }
-
   Task<> count_failure(std::string name, Task<> work) {
     if (outage_) co_await fail(*outage_);
     const Result<> done = co_await std::move(work).outcome();
     if (done) co_return;
     if (client::is_temporary(done.error().code)) outage_ = done.error();
-    plan_.warn(fmt::format("cannot roll back {}: {}", path_in(plan_.target, name), done.error().message));
+    plan_.warn(fmt::format("cannot roll back {}: {}", join(plan_.target, name), done.error().message));
     ++totals_.failed;
   }
 
@@ -86,12 +82,12 @@ class TreeRollback {
   }
 
   Task<> undo(Difference one) {
-    const std::string from = path_in(plan_.source, one.path), to = path_in(plan_.target, one.path);
+    const std::string from = join(plan_.source, one.path), to = join(plan_.target, one.path);
     const bool has_directory = one.left == bus::FileType::directory || one.right == bus::FileType::directory;
     if (const std::optional<std::string> main = main_file_of(one.path); main && !has_directory) {
       const std::optional<Entry> database = co_await source_->find(*main);
       if (database && database->is_plain_file())
-        co_return co_await restore_file(path_in(plan_.source, *main), path_in(plan_.target, *main));
+        co_return co_await restore_file(join(plan_.source, *main), join(plan_.target, *main));
     }
     if (one.change == Change::added) {
       if (plan_.remove && base_name(to) != ".gfs-uploads") co_return co_await move_to_trash(to);
@@ -227,7 +223,7 @@ class TreeRollback {
     const bool is_other_object = old.contains(kDescription) &&
                                  (!present.contains(kDescription) || present.at(kDescription) != old.at(kDescription));
     if (is_other_object && wanted.is_plain_file() && totals_.failed == 0)
-      co_return co_await restore_file(path_in(plan_.source, wanted.name), path_in(plan_.target, wanted.name));
+      co_return co_await restore_file(join(plan_.source, wanted.name), join(plan_.target, wanted.name));
     const auto is_rolled_back = [](const std::string& key) {
       return key.starts_with("user.") || key == bus::kTagsXattr;
     };

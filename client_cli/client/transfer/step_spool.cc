@@ -54,10 +54,6 @@ std::unexpected<Error> file_failed(int number) {
 
 }  // namespace
 
-StepSpool::~StepSpool() {
-  if (file_ >= 0) ::close(file_);
-}
-
 Result<> StepSpool::add(const Step& step) {
   const Record record{step.node.attributes, step.fingerprint, step.from.size(),
                       step.to.size(),       step.action,      step.node.type};
@@ -67,13 +63,14 @@ Result<> StepSpool::add(const Step& step) {
   block_.append(step.from).append(step.to);
   ++size_;
   if (block_.size() < kBlockBytes) return {};
-  if (file_ < 0) {
+  if (!file_) {
     std::string path = temporary_directory() + "/gfs-cli-XXXXXX";
-    file_ = ::mkostemp(path.data(), O_CLOEXEC);
-    if (file_ < 0) return file_failed(errno);
+    const int created = ::mkostemp(path.data(), O_CLOEXEC);
+    if (created < 0) return file_failed(errno);
+    file_.emplace(created, path);
     ::unlink(path.c_str());
   }
-  if (const int number = write_fully(file_, block_); number != 0) return file_failed(number);
+  if (const int number = write_fully(file_->number(), block_); number != 0) return file_failed(number);
   written_.push_back(block_.size());
   block_.clear();
   return {};
@@ -83,7 +80,7 @@ Result<> StepSpool::for_each_block(const std::function<Result<>(std::vector<Step
   off_t offset = 0;
   for (const std::size_t size : written_) {
     std::string block(size, '\0');
-    const ssize_t got = ::pread(file_, block.data(), size, offset);
+    const ssize_t got = ::pread(file_->number(), block.data(), size, offset);
     if (std::cmp_not_equal(got, size)) return file_failed(got < 0 ? errno : EIO);
     offset += got;
     if (Result<> visited = visit(decode(block)); !visited) return visited;

@@ -7,17 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "base/disk/posix_file.h"
 #include "client_cli/client/transfer/step.h"
 
 namespace gfs::transfer {
 
 class StepSpool {
  public:
-  StepSpool() = default;
-  StepSpool(const StepSpool&) = delete;
-  StepSpool& operator=(const StepSpool&) = delete;
-  ~StepSpool();
-
   // Of the step's node, only the type and the attributes are kept.
   Result<> add(const Step& step);
   std::uint64_t size() const { return size_; }
@@ -26,7 +22,7 @@ class StepSpool {
 
  private:
   std::string block_;
-  int file_ = -1;
+  std::optional<Descriptor> file_;
   std::vector<std::size_t> written_;  // sizes of the blocks in the file
   std::uint64_t size_ = 0;
 };

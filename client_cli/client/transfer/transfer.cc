@@ -2,7 +2,6 @@
 
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
-#include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/sparse_reader.h"
 #include "client_cli/client/whole/version_watch.h"
 

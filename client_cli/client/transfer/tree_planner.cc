@@ -1,6 +1,5 @@
 #include "client_cli/client/transfer/tree_planner.h"
 
-#include <optional>
 #include <utility>
 
 #include "client_cli/client/transfer/comparison.h"
@@ -19,29 +18,23 @@ std::string_view kind_of(const Node& node) {
   return node.is_directory() ? "a directory" : "a file";
 }
 
-template <class... Values>
-Error plan_error(Code code, fmt::format_string<Values...> format, Values&&... values) {
-  return {code, fmt::format(format, std::forward<Values>(values)...), {}};
-}
-
-// Returns the reason why `there` must not be replaced. `other_spelling`: `there` has the same path only because the
+// Fails if `there` must not be replaced. `other_spelling`: `there` has the same path only because the
 // target ignores case.
-std::optional<Error> objection(const Step& step, const Node& there, Choice choice, bool other_spelling) {
+Result<> check_replaceable(const Step& step, const Node& there, Choice choice, bool other_spelling) {
   if (step.node.is_directory() != there.is_directory()) {
     // A directory is replaced only with --delete. The target that the command names never changes its type.
     const bool allowed = !step.node.name.empty() && choice.update && (!there.is_directory() || choice.remove);
     if (!allowed) {
-      return plan_error(there.is_directory() ? Code::is_a_directory : Code::not_a_directory,
-                        "{} is {}, and the new one is {}", step.to, kind_of(there), kind_of(step.node));
+      return fail(there.is_directory() ? Code::is_a_directory : Code::not_a_directory,
+                  "{} is {}, and the new one is {}", step.to, kind_of(there), kind_of(step.node));
     }
   } else if (!choice.replace && !choice.update) {
-    return plan_error(Code::already_exists, "{} exists", step.to);
+    return fail(Code::already_exists, "{} exists", step.to);
   }
-  if (!other_spelling) return std::nullopt;
-  return plan_error(
-      Code::already_exists,
-      "{}: the target ignores case, and has a different file with this name; use -f or --delete to replace it",
-      step.to);
+  if (!other_spelling) return {};
+  return fail(Code::already_exists,
+              "{}: the target ignores case, and has a different file with this name; use -f or --delete to replace it",
+              step.to);
 }
 
 Result<> check_lengths(const Step& step) {
@@ -65,7 +58,7 @@ Step step_in(const Step& parent, const TreeCursor& source) {
 struct TreePlanner::Directory {
   Step step;
   std::int64_t mode = Attributes::kKeep;  // in the target
-  bool other_spelling = false;            // see objection()
+  bool other_spelling = false;            // see check_replaceable()
   bool differs = false;                   // in its attributes
   bool touched = false;                   // an entry in it changes
 };
@@ -91,7 +84,7 @@ Result<> TreePlanner::create(TreeCursor& source, Step step) {
   if (!step.node.special.empty()) {
     done = emit(Action::skip_special, std::move(step));
   } else if (sources_overlap_ && !taken_.insert(step.to).second) {
-    hooks_.refuse(plan_error(Code::already_exists, "{}: another source has the same target", step.to));
+    hooks_.refuse(fail(Code::already_exists, "{}: another source has the same target", step.to).error());
   } else {
     ++source_files_;
     const Action action = step.node.type == FileType::link ? Action::make_link : Action::send;
@@ -116,14 +109,14 @@ Result<> TreePlanner::compare(TreeCursor& source, TreeCursor& target, Step step,
   if (!step.node.special.empty()) {
     done = emit(Action::skip_special, std::move(step));
   } else if (!there.special.empty()) {
-    hooks_.refuse(plan_error(Code::refused, "{} is {}", step.to, there.special));
+    hooks_.refuse(fail(Code::refused, "{} is {}", step.to, there.special).error());
   } else if (choice_.update && same_content(step.node, there)) {
     ++source_files_;
     ++unchanged_;
     if (sources_overlap_) taken_.insert(step.to);
     if (!same_attributes(step.node.attributes, there.attributes)) done = emit(Action::set_attributes, std::move(step));
-  } else if (std::optional<Error> refused = objection(step, there, choice_, other_spelling)) {
-    hooks_.refuse(*std::move(refused));
+  } else if (Result<> allowed = check_replaceable(step, there, choice_, other_spelling); !allowed) {
+    hooks_.refuse(std::move(allowed).error());
   } else {
     done = touch(parent);
     if (done && step.node.is_directory() != there.is_directory()) return change_type(source, target, std::move(step));

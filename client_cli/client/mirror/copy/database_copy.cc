@@ -14,6 +14,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
+constexpr std::uint64_t kDatabaseHeader = 16;  // bytes
 constexpr std::size_t kKnownDatabasesMax = 1024;
 
 Task<bool> is_any(std::vector<Task<bool>> checks) {
@@ -53,7 +54,7 @@ Task<bool> DatabaseCopy::is_database(std::string name) {
   co_return true;
 }
 
-Task<bool> has_database_header(ClusterFile& file) {
+Task<bool> has_database_header(Content& file) {
   co_return file.begin() == 0 && has_database_header((co_await file.read(0, kDatabaseHeader)).view());
 }
 

@@ -18,11 +18,9 @@
 
 namespace gfs::mirror {
 
-inline constexpr std::uint64_t kDatabaseHeader = 16;  // bytes
-
 // Whether a file that begins with these bytes is a database or a companion of one.
 bool has_database_header(std::string_view start);
-Task<bool> has_database_header(ClusterFile& file);
+Task<bool> has_database_header(Content& file);
 
 class DatabaseCopy {
  public:

@@ -109,7 +109,7 @@ Task<> remove_gaps(Context& context, Staging& staging, Entry copy, std::uint64_t
   if (!expired.is_certain) {
     context.options.warn(
         fmt::format("the expired part of {} has zeros that may be data or gaps; its old copy stays as {}",
-                    context.shown(copy.name), co_await context.kept.keep(copy.name)));
+                    context.shown(copy.name), co_await context.kept.keep({copy.name})));
   }
   const std::string name = std::exchange(copy.name, part);
   co_await target.set_attributes(std::move(copy));

@@ -97,7 +97,7 @@ Task<> LogShipper::set_aside() {
     context_.options.warn(problem + "; the old copy goes to the trash");
     co_return co_await context_.kept.erase(name_, Deletion::to_trash);
   }
-  const std::string kept = co_await context_.kept.keep(name_);
+  const std::string kept = co_await context_.kept.keep({name_});
   co_await context_.kept.erase(name_, Deletion::working);
   context_.options.warn(fmt::format("{}; the old copy is now {} in the target", problem, kept));
 }

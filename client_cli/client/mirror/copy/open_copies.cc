@@ -11,7 +11,7 @@ Task<> OpenCopies::load() {
   }
   for (const auto& [name, noted] : names_) context_.backlog.add(Lane::compare, {.name = name});
   if (context_.marker_file.marker.restored && !names_.empty()) {
-    for (const auto& [name, noted] : names_) (void)co_await context_.kept.keep(place_of(name));
+    for (const auto& [name, noted] : names_) (void)co_await context_.kept.keep({place_of(name)});
     co_await context_.target.sync();
     names_.clear();
   }

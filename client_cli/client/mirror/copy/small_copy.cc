@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "client_cli/client/mirror/copy/database_copy.h"
-#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/whole/version_reader.h"
 
 namespace gfs::mirror {

@@ -195,9 +195,8 @@ Task<Staging::Snapshot> Staging::take_snapshot(std::string name, std::vector<std
 }
 
 Task<> Staging::remove_snapshot() {
-  Result<bus::RemoveSnapshot::Reply> removed =
-      co_await context_.source.filesystem().remove_snapshot(file_snapshot_name(context_.options.name)).outcome();
-  if (!removed && removed.error().code != Code::not_found) co_await fail(std::move(removed));
+  return transfer::unless_absent(
+      context_.source.filesystem().remove_snapshot(file_snapshot_name(context_.options.name)));
 }
 
 // An outage must not cost the data, so a file counts as damaged only if the target can store another file.

@@ -61,7 +61,7 @@ class MirrorDisk : public transfer::DiskTree {
   mutable transfer::CaseAliases spellings_;
   std::optional<DirectoryId> identified_;
   // Before Linux 6.8, a new mount gets the id of an old one unless that is still open. Held from a change to its sync.
-  mutable std::optional<transfer::SparseFile> pinned_mount_;
+  mutable std::optional<Descriptor> pinned_mount_;
   mutable bool has_unique_mount_id_ = false;
   WallMs next_expiry_ = 0;  // since the boot
 };

@@ -10,7 +10,6 @@
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/mirror/copy/database_copy.h"
 #include "client_cli/client/mirror/fetch/version_choice.h"
-#include "client_cli/client/mirror/state/surviving_writes.h"
 #include "client_cli/client/operations/files_at_risk.h"
 #include "client_cli/client/transfer/file_policy.h"
 #include "client_cli/client/transfer/jobs.h"
@@ -118,8 +117,7 @@ class FetchBack {
       if (!next && next.error().code == Code::wrong_version) co_return;
       const std::optional<bus::FileInfo> file = co_await std::move(next);
       if (!file) co_return;
-      const std::string name = file->path.substr(options_.source.size() + (options_.source == "/" ? 0 : 1));
-      if (!co_await from_.find(name)) continue;
+      if (!co_await from_.find(std::string(transfer::below(options_.source, file->path)))) continue;
       options_.warn(fmt::format("{} cannot be read; if its data is lost, remove it and fetch again", file->path));
       ++totals_.failed;
     }
@@ -254,7 +252,7 @@ class FetchBack {
     // An equal copy dates the writes that have survived the restore, so that an older mirror does not displace them.
     for (Entry file : verdict.winner == Winner::both ? ours.files : std::vector<Entry>()) {
       const Entry* equal = theirs.find(ours.suffix_of(file));
-      if (equal == nullptr || file.log || !has_surviving_writes(file, history_.restored_ms())) continue;
+      if (equal == nullptr || file.log || !history_.order().is_of_lost_log(file.written_ms)) continue;
       file.attributes = {.mtime_ms = equal->attributes.mtime_ms, .mtime_ns = equal->attributes.mtime_ns};
       co_await into_->set_attributes(std::move(file));
     }
@@ -267,7 +265,7 @@ class FetchBack {
     for (const Entry& file :
          main->incomplete ? (co_await FileVersion::in(from_, name, true)).files : std::vector{*main}) {
       const std::unique_ptr<Content> content = co_await from_.open(file.name, false);
-      if (file.begin == 0 && has_database_header((co_await content->read(0, kDatabaseHeader)).view())) co_return true;
+      if (co_await has_database_header(*content)) co_return true;
     }
     co_return false;
   }
@@ -427,7 +425,7 @@ class FetchBack {
       copy.name = std::move(name);
       co_return co_await into_->make_link(std::move(copy), true);
     }
-    copy.attributes.written_ms = before_restore(order_of(copy), history_.restored_ms());
+    copy.attributes.written_ms = history_.order().as_fetched(order_of(copy));
     const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
     if (!is_reserved(name)) warn_of_groups(name);
     if (!copy.log && !copy.incomplete && !copy.has_xattrs) {

@@ -38,7 +38,7 @@ Task<Origin> SourceHistory::origin_of(Entry present) {
   for (std::string name = present.name; !name.empty(); name = parent_name(name)) {
     if (moved_.contains(source_.path(name))) co_return Origin::later_change;
   }
-  if (has_surviving_writes(present, restored_ms())) co_return Origin::lost_log;
+  if (order().is_of_lost_log(present.written_ms)) co_return Origin::lost_log;
   // Each epoch has its own inode numbers. Only a fetch gives a new file an order from before the restore.
   const std::uint64_t epoch = (present.inode.value >> 32) + 1;
   const bool is_new = epoch > log_.restored_to.epoch;

@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "base/restored_order.h"
 #include "client_cli/client/mirror/state/marker.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
 
@@ -35,6 +36,7 @@ class SourceHistory {
   // The orders of another cluster come from another clock.
   bool is_same_cluster() const { return marker_.cluster == source_.filesystem().cluster().text(); }
   WallMs restored_ms() const { return log_.restored_ms; }  // 0 where the origins are unknown
+  RestoredOrder order() const { return RestoredOrder(restored_ms()); }
 
  private:
   Standing compare_with(bus::EventPosition done, bus::EventPosition read) const;

@@ -109,7 +109,7 @@ Task<bool> VersionChoice::was_shortened(Entry present, Origin origin) {
 Task<VersionChoice::Rank> VersionChoice::rank(FileVersion copy, FileVersion present, Origin origin) {
   constexpr WallMs kMtimeLagMs = 5000;
   const Entry &theirs = copy.main(), &ours = present.main();
-  const WallMs order = before_restore(theirs.written_ms, history_.restored_ms());
+  const WallMs order = history_.order().as_fetched(theirs.written_ms);
   // Orders that both had to be moved before the restore say nothing.
   const bool has_order = theirs.is_plain_file() && !theirs.log && theirs.written_ms != 0 && ours.written_ms != 0 &&
                          origin != Origin::lost_log && history_.is_same_cluster() &&

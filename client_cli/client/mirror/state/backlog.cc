@@ -1,7 +1,6 @@
 #include "client_cli/client/mirror/state/backlog.h"
 
 #include <algorithm>
-#include <numeric>
 
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -17,7 +16,6 @@ constexpr Duration kHeldRecheck = 10min;  // the files may have come back withou
 constexpr std::uint32_t kStuckAfter = 3;
 constexpr std::size_t kDoubtsRemembered = 128;
 constexpr std::size_t kProblemMax = 400;
-constexpr std::array kCopyLanes{Lane::small, Lane::file, Lane::log};
 constexpr std::array kCollapsibleLanes{Lane::compare, Lane::walk, Lane::small, Lane::file, Lane::log};
 
 std::uint64_t memory_of(const Work& work) { return 256 + 2 * work.name.size() + work.problem.size(); }
@@ -55,7 +53,7 @@ void Backlog::add(Lane lane, Work work) {
   work.lane = lane;
   work.id = ++last_id_;
   insert(std::move(work));
-  if (collapsible_bytes() > memory_) collapse();
+  if (bytes_in(kCollapsibleLanes) > memory_) collapse();
   wake();
 }
 
@@ -80,15 +78,16 @@ Work Backlog::extract(Lane lane, Queue::iterator at) {
   return work;
 }
 
-std::uint64_t Backlog::collapsible_bytes() const {
-  return std::accumulate(bytes_.begin(), bytes_.end(), std::uint64_t{0}) -
-         bytes_[static_cast<std::size_t>(Lane::resume)];
+std::uint64_t Backlog::bytes_in(std::span<const Lane> lanes) const {
+  std::uint64_t bytes = 0;
+  for (const Lane lane : lanes) bytes += bytes_[static_cast<std::size_t>(lane)];
+  return bytes;
 }
 
 // The deepest names go first. Their doubts are dropped, because they would apply to every file in the directory.
 void Backlog::collapse() {
   PROBE("a mirror replaced waiting names by their directories");
-  while (collapsible_bytes() > memory_ / 2) {
+  while (bytes_in(kCollapsibleLanes) > memory_ / 2) {
     std::size_t deepest = 0;
     for (const Lane lane : kCollapsibleLanes) {
       for (const auto& [name, work] : queue(lane)) deepest = std::max(deepest, depth_of(name));
@@ -275,12 +274,6 @@ bool Backlog::is_idle() const {
 
 bool Backlog::is_waiting(Lane lane, const std::string& name) const {
   return lanes_[static_cast<std::size_t>(lane)].contains(name);
-}
-
-std::uint64_t Backlog::copy_bytes() const {
-  std::uint64_t bytes = 0;
-  for (const Lane lane : kCopyLanes) bytes += bytes_[static_cast<std::size_t>(lane)];
-  return bytes;
 }
 
 }  // namespace gfs::mirror

@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -113,8 +114,8 @@ class Backlog {
   std::size_t waiting(Lane lane) const { return lanes_[static_cast<std::size_t>(lane)].size(); }
   bool is_waiting(Lane lane, const std::string& name) const;
   // A walk starts while few copies wait, and pauses when many do. The margin saves listing a page again for a few names.
-  bool has_few_copies() const { return copy_bytes() <= memory_ / 8; }
-  bool has_many_copies() const { return copy_bytes() > memory_ / 4; }
+  bool has_few_copies() const { return bytes_in(kCopyLanes) <= memory_ / 8; }
+  bool has_many_copies() const { return bytes_in(kCopyLanes) > memory_ / 4; }
   std::uint64_t finished() const { return finished_; }
   std::uint64_t failed() const { return failed_; }
 
@@ -129,12 +130,12 @@ class Backlog {
   Work extract(Lane lane, Queue::iterator at);
   void defer(Work work, Duration delay);
   void collapse();
-  std::uint64_t collapsible_bytes() const;
-  std::uint64_t copy_bytes() const;
+  std::uint64_t bytes_in(std::span<const Lane> lanes) const;
   Queue& queue(Lane lane) { return lanes_[static_cast<std::size_t>(lane)]; }
   std::vector<std::string> names_at_or_below(Lane lane, const std::string& top);
 
   static constexpr std::size_t kLanes = 6;
+  static constexpr std::array kCopyLanes{Lane::small, Lane::file, Lane::log};
 
   Executor& executor_;
   const std::uint64_t memory_;

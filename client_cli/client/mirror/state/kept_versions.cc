@@ -22,12 +22,12 @@ Task<> KeptVersions::before_replacing(std::vector<std::string> names, bool toget
     if (old && !old->is_directory()) present.push_back(*std::move(old));
   }
   for (const Entry& old : present) {
-    if (!together && needs_keeping(old)) (void)co_await keep(old.name);
+    if (!together && needs_keeping(old)) (void)co_await keep({old.name});
   }
   if (!together || present.empty() || !needs_keeping(present.front())) co_return;
   names.clear();
   for (const Entry& old : present) names.push_back(old.name);
-  (void)co_await keep_together(std::move(names));
+  (void)co_await keep(std::move(names));
 }
 
 Task<> KeptVersions::erase(std::string name, Deletion how) {
@@ -48,8 +48,6 @@ bool KeptVersions::needs_keeping(const Entry& old) {
   return !old.incomplete || !kept_.contains(old.name);
 }
 
-Task<std::string> KeptVersions::keep(std::string name) { return keep_together({std::move(name)}); }
-
 Task<std::string> KeptVersions::directory_for(std::string name) {
   Marker& marker = context_.marker_file.marker;
   if (marker.held && !std::exchange(marker.has_kept, true)) co_await context_.marker_file.save();
@@ -63,7 +61,7 @@ Task<std::string> KeptVersions::directory_for(std::string name) {
   }
 }
 
-Task<std::string> KeptVersions::keep_together(std::vector<std::string> names) {
+Task<std::string> KeptVersions::keep(std::vector<std::string> names) {
   const std::string directory = co_await directory_for(names.front());
   for (const std::string& name : names) {
     if (!co_await context_.target.find(directory + name)) co_await context_.target.link(name, directory + name);

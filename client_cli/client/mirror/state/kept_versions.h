@@ -27,11 +27,10 @@ class KeptVersions {
   Task<> before_replacing(std::vector<std::string> names, bool together = false);
   // Every deletion in the target that is no replacement passes this function. The entry need not exist.
   Task<> erase(std::string name, Deletion how);
-  // Keeps a file whether or not the mirror is held, and returns the name that it has there.
-  Task<std::string> keep(std::string name);
+  // Keeps files together, whether or not the mirror is held, and returns the name that the first one has there.
+  Task<std::string> keep(std::vector<std::string> names);
 
  private:
-  Task<std::string> keep_together(std::vector<std::string> names);
   // Returns a directory in which the name is free and has its parents.
   Task<std::string> directory_for(std::string name);
   bool needs_keeping(const Entry& old);

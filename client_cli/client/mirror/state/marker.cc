@@ -1,6 +1,7 @@
 #include "client_cli/client/mirror/state/marker.h"
 
 #include <nlohmann/json.hpp>
+#include <tuple>
 
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/transfer/comparison.h"
@@ -25,6 +26,28 @@ void read_field(const ordered_json& object, const char* name, T& value) {
                     : std::is_integral_v<T> ? found->is_number_integer()
                                             : found->is_string();
   if (fits) value = found->get<T>();
+}
+
+// Visits the fields that are stored as they are.
+template <class Visit>
+void for_each_field(Marker& marker, Visit visit) {
+  constexpr std::tuple kFields{std::pair{"id", &Marker::id},
+                               std::pair{"cluster", &Marker::cluster},
+                               std::pair{"inode", &Marker::inode},
+                               std::pair{"source_epoch", &Marker::source_epoch},
+                               std::pair{"target_epoch", &Marker::target_epoch},
+                               std::pair{"scanned_ms", &Marker::scanned_ms},
+                               std::pair{"verified_ms", &Marker::verified_ms},
+                               std::pair{"held", &Marker::held},
+                               std::pair{"held_ms", &Marker::held_ms},
+                               std::pair{"restored", &Marker::restored},
+                               std::pair{"has_kept", &Marker::has_kept},
+                               std::pair{"emptied_ms", &Marker::emptied_ms},
+                               std::pair{"gapless", &Marker::gapless},
+                               std::pair{"process", &Marker::process},
+                               std::pair{"name", &Marker::name},
+                               std::pair{"reports_ms", &Marker::reports_ms}};
+  std::apply([&](const auto&... field) { (visit(field.first, marker.*field.second), ...); }, kFields);
 }
 
 std::string json_line(const ordered_json& object) {
@@ -53,23 +76,8 @@ Task<> MarkerFile::read() {
   int version = 0;
   std::string allowed;
   read_field(json, "v", version);
-  read_field(json, "id", marker.id);
-  read_field(json, "cluster", marker.cluster);
-  read_field(json, "inode", marker.inode);
-  read_field(json, "source_epoch", marker.source_epoch);
-  read_field(json, "target_epoch", marker.target_epoch);
-  read_field(json, "scanned_ms", marker.scanned_ms);
-  read_field(json, "verified_ms", marker.verified_ms);
-  read_field(json, "held", marker.held);
-  read_field(json, "held_ms", marker.held_ms);
-  read_field(json, "restored", marker.restored);
-  read_field(json, "has_kept", marker.has_kept);
-  read_field(json, "emptied_ms", marker.emptied_ms);
-  read_field(json, "process", marker.process);
-  read_field(json, "name", marker.name);
-  read_field(json, "reports_ms", marker.reports_ms);
   marker.gapless = false;
-  read_field(json, "gapless", marker.gapless);
+  for_each_field(marker, [&json](const char* name, auto& value) { read_field(json, name, value); });
   read_field(json, "allowed", allowed);
   marker.allowed = bus::parse_event_position(allowed).value_or(bus::EventPosition());
   if (version != kMarkerVersion || marker.id.empty())
@@ -82,24 +90,9 @@ Task<> MarkerFile::read() {
 
 Task<> MarkerFile::save() {
   const Semaphore::Held turn = co_await turn_.take(1);
-  const ordered_json json{{"v", kMarkerVersion},
-                          {"id", marker.id},
-                          {"cluster", marker.cluster},
-                          {"inode", marker.inode},
-                          {"source_epoch", marker.source_epoch},
-                          {"target_epoch", marker.target_epoch},
-                          {"scanned_ms", marker.scanned_ms},
-                          {"verified_ms", marker.verified_ms},
-                          {"held", marker.held},
-                          {"held_ms", marker.held_ms},
-                          {"restored", marker.restored},
-                          {"has_kept", marker.has_kept},
-                          {"emptied_ms", marker.emptied_ms},
-                          {"gapless", marker.gapless},
-                          {"process", marker.process},
-                          {"name", marker.name},
-                          {"reports_ms", marker.reports_ms},
-                          {"allowed", marker.allowed.text()}};
+  ordered_json json{{"v", kMarkerVersion}};
+  for_each_field(marker, [&json](const char* name, const auto& value) { json[name] = value; });
+  json["allowed"] = marker.allowed.text();
   std::vector<Filesystem::SmallFile> files{{kMarkerName, Bytes::of(json_line(json) + "\n"), {.replace = true}}};
   std::vector<Result<>> stored = co_await target_.store(std::move(files));
   co_await std::move(stored.front());

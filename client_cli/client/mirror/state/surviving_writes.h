@@ -10,19 +10,11 @@ namespace gfs::mirror {
 // The attribute of the source directory that has `restored_ms`, and the furthest positions of the mirrors fetched since.
 inline const std::string kFetchesKey = "gfs.fetches";
 
-// The restored master gives such a file the last order before the restore.
-inline bool has_surviving_writes(const Entry& present, WallMs restored_ms) {
-  return RestoredOrder(restored_ms).is_of_lost_log(present.written_ms);
-}
-
-// Returns the order for a fetched file, which must count neither as such a file nor as written after the restore.
-inline WallMs before_restore(WallMs order, WallMs restored_ms) { return RestoredOrder(restored_ms).as_fetched(order); }
-
 // Whether the copy of such a file is the version that the backup had.
 inline bool predates_writes(const Entry& copy, const Entry& present, WallMs restored_ms) {
   const WallMs mtime = present.attributes.mtime_ms;
-  return has_surviving_writes(present, restored_ms) && !copy.incomplete && !copy.log && !present.log &&
-         (copy.has_mtime(mtime) || copy.has_mtime(mtime - bus::kLostOverwriteMs));
+  return RestoredOrder(restored_ms).is_of_lost_log(present.written_ms) && !copy.incomplete && !copy.log &&
+         !present.log && (copy.has_mtime(mtime) || copy.has_mtime(mtime - bus::kLostOverwriteMs));
 }
 
 }  // namespace gfs::mirror

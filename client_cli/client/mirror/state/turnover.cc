@@ -12,13 +12,6 @@ constexpr std::size_t kEmptiedNamesMax = 10'000;
 
 }  // namespace
 
-std::uint64_t Turnover::removals(Instant now) {
-  while (!minutes_.empty() && now - minutes_.front().first > kPeriod) minutes_.pop_front();
-  std::uint64_t total = 0;
-  for (const auto& [start, files] : minutes_) total += files.total();
-  return total;
-}
-
 void Turnover::note_removed(Removed files, Instant now) {
   if (minutes_.empty() || now - minutes_.back().first > 1min) minutes_.emplace_back(now, Removed());
   minutes_.back().second.old += files.old;
@@ -26,10 +19,10 @@ void Turnover::note_removed(Removed files, Instant now) {
 }
 
 std::pair<Turnover::Removed, Duration> Turnover::summary(Instant now) {
-  if (removals(now) == 0) return {};
+  while (!minutes_.empty() && now - minutes_.front().first > kPeriod) minutes_.pop_front();
   Removed all;
   for (const auto& [start, files] : minutes_) all = {all.old + files.old, all.recent + files.recent};
-  return {all, now - minutes_.front().first};
+  return {all, all.total() == 0 ? Duration() : now - minutes_.front().first};
 }
 
 void Turnover::note_created() {

@@ -23,7 +23,7 @@ class Turnover {
     std::uint64_t old = 0, recent = 0;
     std::uint64_t total() const { return old + recent; }
   };
-  std::uint64_t removals(Instant now);
+  std::uint64_t removals(Instant now) { return summary(now).first.total(); }
   void note_removed(Removed files, Instant now);
   void note_created();
   // For the next process: all counted removals, and the age of the oldest.

@@ -233,7 +233,8 @@ Result<LocalSource> LocalSource::open(const std::string& path, bool follow_links
   // Without O_NONBLOCK, opening a FIFO could block forever.
   int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | (follow_links ? 0 : O_NOFOLLOW));
   if (descriptor < 0) return failed(path, errno);
-  LocalSource source(descriptor, true, path);
+  LocalSource source(descriptor, path, {});
+  source.owned_ = std::make_unique<Descriptor>(descriptor, path);
   if (::fstat(descriptor, &source.opened_) != 0) return failed(path, errno);
   if (S_ISDIR(source.opened_.st_mode)) return failed(path, EISDIR);
   if (!S_ISREG(source.opened_.st_mode))
@@ -242,22 +243,7 @@ Result<LocalSource> LocalSource::open(const std::string& path, bool follow_links
 }
 
 LocalSource LocalSource::borrowed(int descriptor, std::string name, Stop stop) {
-  LocalSource source(descriptor, false, std::move(name));
-  source.stop_ = std::move(stop);
-  return source;
-}
-
-LocalSource::LocalSource(LocalSource&& other) noexcept
-    : descriptor_(std::exchange(other.descriptor_, -1)),
-      owned_(other.owned_),
-      name_(std::move(other.name_)),
-      opened_(other.opened_),
-      have_(other.have_),
-      data_end_(other.data_end_),
-      stop_(std::move(other.stop_)) {}
-
-LocalSource::~LocalSource() {
-  if (owned_ && descriptor_ >= 0) ::close(descriptor_);
+  return {descriptor, std::move(name), std::move(stop)};
 }
 
 Result<std::string> LocalSource::read() {

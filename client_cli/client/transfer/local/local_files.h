@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/disk/posix_file.h"
 #include "base/result.h"
 #include "bus/messages/types.h"
 #include "client_cli/client/transfer/local/direct_writer.h"
@@ -25,9 +26,6 @@ class LocalSource {
   static Result<LocalSource> open(const std::string& path, bool follow_links);
   // `stop` is asked when a signal interrupts a read.
   static LocalSource borrowed(int descriptor, std::string name, Stop stop);
-  LocalSource(LocalSource&& other) noexcept;
-  LocalSource& operator=(LocalSource&&) = delete;
-  ~LocalSource();
 
   // At most 1 MiB; empty at the end.
   Result<std::string> read();
@@ -42,11 +40,11 @@ class LocalSource {
 
  private:
   Result<std::string> read(std::size_t size, bool all);
-  LocalSource(int descriptor, bool owned, std::string name)
-      : descriptor_(descriptor), owned_(owned), name_(std::move(name)) {}
+  LocalSource(int descriptor, std::string name, Stop stop)
+      : descriptor_(descriptor), name_(std::move(name)), stop_(std::move(stop)) {}
 
   int descriptor_;
-  bool owned_;
+  std::unique_ptr<Descriptor> owned_;  // null if it is borrowed
   std::string name_;
   struct stat opened_{};
   std::uint64_t have_ = 0;

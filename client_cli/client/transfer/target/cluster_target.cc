@@ -50,11 +50,6 @@ Task<> without_reply(Task<T> change) {
   (void)co_await std::move(change);
 }
 
-Task<> unless_absent(Task<bus::Remove::Reply> removal) {
-  Result<bus::Remove::Reply> removed = co_await std::move(removal).outcome();
-  if (!removed && removed.error().code != Code::not_found) co_await fail(std::move(removed));
-}
-
 class ClusterTarget final : public Target {
  public:
   ClusterTarget(Filesystem& filesystem, std::string path)

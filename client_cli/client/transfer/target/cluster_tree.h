@@ -8,6 +8,13 @@ namespace gfs::transfer {
 
 Entry entry_of(std::string name, const bus::FileInfo& info);
 
+// Awaits a removal whose object need not exist.
+template <class Reply>
+Task<> unless_absent(Task<Reply> removal) {
+  Result<Reply> removed = co_await std::move(removal).outcome();
+  if (!removed && removed.error().code != Code::not_found) co_await fail(std::move(removed));
+}
+
 class ClusterFile final : public Content {
  public:
   ClusterFile(Filesystem& filesystem, std::shared_ptr<client::File> file)

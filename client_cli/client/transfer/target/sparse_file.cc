@@ -34,12 +34,10 @@ Result<> link_or_copy(const std::string& from, const std::string& to) {
   return done ? copy->appear() : done;
 }
 
-SparseFile::~SparseFile() { ::close(number_); }
-
 Result<std::uint64_t> SparseFile::size() const {
   struct stat found{};
-  if (::fstat(number_, &found) != 0) return fail(local_error(path_, errno));
-  if (!S_ISREG(found.st_mode)) return fail(Code::conflict, "{} is not a regular file", path_);
+  if (::fstat(number(), &found) != 0) return fail(local_error(path(), errno));
+  if (!S_ISREG(found.st_mode)) return fail(Code::conflict, "{} is not a regular file", path());
   return static_cast<std::uint64_t>(found.st_size);
 }
 
@@ -47,8 +45,8 @@ Result<Bytes> SparseFile::read(std::uint64_t offset, std::uint64_t size) const {
   std::string bytes(size, '\0');
   std::size_t have = 0;
   while (have < size) {
-    const ssize_t got = ::pread(number_, bytes.data() + have, size - have, static_cast<off_t>(offset + have));
-    if (got < 0) return fail(local_error(path_, errno));
+    const ssize_t got = ::pread(number(), bytes.data() + have, size - have, static_cast<off_t>(offset + have));
+    if (got < 0) return fail(local_error(path(), errno));
     if (got == 0) break;
     have += static_cast<std::size_t>(got);
   }
@@ -86,22 +84,22 @@ Result<> SparseFile::write(std::uint64_t offset, std::string_view bytes) const {
 Result<> SparseFile::write_hole(std::uint64_t offset, std::string_view zeros) const {
   const Result<std::uint64_t> end = size();
   if (!end) return fail(Error(end.error()));
-  if (offset < *end && ::fallocate(number_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
+  if (offset < *end && ::fallocate(number(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
                                    static_cast<off_t>(zeros.size())) != 0)
     return write_data(offset, zeros);
   return *end < offset + zeros.size() ? resize(offset + zeros.size()) : Result<>();
 }
 
 std::uint64_t SparseFile::next_data(std::uint64_t offset) const {
-  const off_t found = ::lseek(number_, static_cast<off_t>(offset), SEEK_DATA);
+  const off_t found = ::lseek(number(), static_cast<off_t>(offset), SEEK_DATA);
   if (found >= 0) return static_cast<std::uint64_t>(found);
   return errno == ENXIO ? UINT64_MAX : offset;
 }
 
 Result<> SparseFile::write_data(std::uint64_t offset, std::string_view bytes) const {
   while (!bytes.empty()) {
-    const ssize_t written = ::pwrite(number_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
-    if (written < 0) return fail(local_error(path_, errno));
+    const ssize_t written = ::pwrite(number(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    if (written < 0) return fail(local_error(path(), errno));
     bytes.remove_prefix(static_cast<std::size_t>(written));
     offset += static_cast<std::uint64_t>(written);
   }
@@ -109,20 +107,20 @@ Result<> SparseFile::write_data(std::uint64_t offset, std::string_view bytes) co
 }
 
 Result<> SparseFile::resize(std::uint64_t size) const {
-  return checked(path_, ::ftruncate(number_, static_cast<off_t>(size)));
+  return checked(path(), ::ftruncate(number(), static_cast<off_t>(size)));
 }
 
 // Linux keeps the pages that it could not write, and marks them as clean. A comparison would find them correct.
 Result<> SparseFile::sync() const {
-  Result<> synced = checked(path_, ::fsync(number_));
-  if (!synced) (void)::posix_fadvise(number_, 0, 0, POSIX_FADV_DONTNEED);
+  Result<> synced = checked(path(), ::fsync(number()));
+  if (!synced) (void)::posix_fadvise(number(), 0, 0, POSIX_FADV_DONTNEED);
   return synced;
 }
 
-Result<> SparseFile::sync_file_system() const { return checked(path_, ::syncfs(number_)); }
+Result<> SparseFile::sync_file_system() const { return checked(path(), ::syncfs(number())); }
 
 Result<> SparseFile::share_with(const SparseFile& other) const {
-  return checked(other.path_, ::ioctl(other.number_, FICLONE, number_));
+  return checked(other.path(), ::ioctl(other.number(), FICLONE, number()));
 }
 
 Result<std::uint64_t> SparseFile::copy_to(const SparseFile& other) const {

@@ -1,6 +1,7 @@
 // SparseFile: an open file of this machine, with its path for error messages. Blocks of zeros are holes.
 #pragma once
 
+#include "base/disk/posix_file.h"
 #include "client_cli/client/transfer/target/target.h"
 
 namespace gfs::transfer {
@@ -10,12 +11,9 @@ Result<> checked(const std::string& path, int returned);
 // Like link(2), but makes a synced copy on a file system without hard links.
 Result<> link_or_copy(const std::string& from, const std::string& to);
 
-class SparseFile {
+class SparseFile : private Descriptor {
  public:
-  SparseFile(int number, std::string path) : number_(number), path_(std::move(path)) {}
-  SparseFile(const SparseFile&) = delete;
-  SparseFile& operator=(const SparseFile&) = delete;
-  ~SparseFile();
+  using Descriptor::Descriptor;
 
   Result<std::uint64_t> size() const;
   Result<Bytes> read(std::uint64_t offset, std::uint64_t size) const;
@@ -34,9 +32,6 @@ class SparseFile {
   Result<> write_hole(std::uint64_t offset, std::string_view zeros) const;
   // Returns the first offset from this one on that is not in a hole; UINT64_MAX if there is none.
   std::uint64_t next_data(std::uint64_t offset) const;
-
-  const int number_;
-  const std::string path_;
 };
 
 }  // namespace gfs::transfer
