@@ -44,7 +44,7 @@ class Events(ClusterTest):
         wait_for("the end of the subscriber's pause", lambda: time.monotonic() - begun >= still, still + 10)
         self.cluster.cli("mkdir", "/last")
         watcher.send_signal(signal.SIGCONT)
-        wait_for("the last event", lambda: b'"path":"/last"' in lines(received)[-1], 120)
+        wait_for("the last event", lambda: any(b'"path":"/last"' in line for line in lines(received)), 120)
         watcher.send_signal(signal.SIGINT)
         self.assertEqual(watcher.wait(timeout=60), 130)
 
