@@ -223,7 +223,7 @@ void each_example_message(Visit&& visit) {
   visit("chunk.sync", SyncChunk{handle, version});
   visit("chunk.sync.reply", SyncChunk::Reply{165536});
   visit("chunk.length", ChunkLength{handle, version, true, 4096, 1000});
-  visit("chunk.length.reply", ChunkLength::Reply{165536, version, true});
+  visit("chunk.length.reply", ChunkLength::Reply{165536, version, true, false, true});
 
   visit("replica.adopt",
         AdoptVersion{handle, version, server, true, state, "tcp://127.0.0.1:7510", {"tcp://127.0.0.1:7511"}});
@@ -320,7 +320,7 @@ void each_example_message(Visit&& visit) {
                        true,
                        1767225600123,
                        1798761600456});
-  visit("master.restore_trash", RestoreTrash{inode, "/a/c", true});
+  visit("master.restore_trash", RestoreTrash{inode, "/a/c", true, false, {"/a/c"}});
   visit("master.purge_trash", PurgeTrash{{inode}});
   visit("master.purge_trash.reply", PurgeTrash::Reply{1});
   visit("master.set_directory_policy", SetDirectoryPolicy{"/a", policy});
