@@ -269,6 +269,7 @@ TEST_F(RemovalProof, TheProofCostsNoSync) {
   store("old chunk");
   restart_chunkservers();
   elect_another_leader();
+  world.run_for(25s);  // until the mount has reported its open files
   EXPECT_EQ(cost_of_removal(), "2 syncs");
 }
 
