@@ -122,8 +122,8 @@ RepairServers SpaceOutlook::repair_servers(const std::set<ServerId>& leaving, In
     if (leaving.contains(id) || !is_present(id, now)) continue;
     found.staying.insert(id);
     if (server.session.nil() || from_.state.directives().spared(id, time)) continue;
+    if (server.space.space().capacity == 0 && !server.disks.empty()) continue;  // none of its disks can be written
     const SpaceAccount account = server.account();
-    if (account.now.capacity == 0 && !server.disks.empty()) continue;  // none of its disks can be written
     found.takers[id] = account.now.capacity == 0 ? UINT64_MAX : account.spare_after_purging();
   }
   return found;

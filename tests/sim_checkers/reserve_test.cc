@@ -206,7 +206,7 @@ TEST_F(Reserve, AMachineInMaintenanceRaisesNoAlarmAboutSpace) {
 }
 
 TEST_F(Reserve, AServerWithoutAWritableDiskTakesNoCopiesInTheForecast) {
-  fill(4);
+  fill(20);
   EXPECT_FALSE(status().room.too_few_servers);
   for (const int server : {0, 1}) cluster->disk(server).set_faults({.read_only = true});
   world.run_for(2min);
