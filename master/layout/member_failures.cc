@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "bus/messages/cluster/chunk_replicas.h"
+#include "master/repair/space_census.h"
 
 namespace gfs::master {
 
@@ -76,7 +77,8 @@ Task<bool> MemberFailures::reported_by_primary(bus::AccuseMember report) {
   if (no_space) servers_.note_no_space(report.accused, now());
   if (in_doubt) servers_.note_in_doubt(report.accused, report.handle);
   Situation situation = health_.situation(report.handle, chunk);
-  if (no_space && !can_go_on_without(report.accused, chunk, situation.minimum)) {
+  if (no_space) situation.reserved = too_full_to_take_over(report.handle, chunk);
+  if (no_space && !can_go_on_without(report.accused, chunk, situation)) {
     PROBE("a member without room stayed, as no other has more");
     co_await fail(Code::unavailable, "chunk {}: server {} is full, and too few others have free space", report.handle,
                   report.accused);
@@ -124,14 +126,26 @@ bool MemberFailures::is_heard(ServerId member, ServerId primary, ServerProbe::An
          !servers_.overdue(member, now());
 }
 
-bool MemberFailures::can_go_on_without(ServerId full, const Chunk& chunk, std::size_t minimum) const {
+// A server that has room only for the copy would refuse the repeated write too, and be left with a stale replica.
+std::vector<ServerId> MemberFailures::too_full_to_take_over(ChunkHandle handle, const Chunk& chunk) const {
+  constexpr std::uint64_t kRepeatedWrite = 1 << 20;  // a fragment
+  const std::uint64_t length = size_of_copy(state_, servers_, handle, chunk);
+  const std::uint64_t needed = std::max(state_.chunk_size(), length + std::min(length, kRepeatedWrite));
+  std::vector<ServerId> full;
+  for (const auto& [id, server] : servers_.all()) {
+    const FreeSpace& space = server.space.space();
+    if (!chunk.configuration.has(id) && space.capacity > 0 && space.free < needed) full.push_back(id);
+  }
+  return full;
+}
+
+bool MemberFailures::can_go_on_without(ServerId full, const Chunk& chunk, const Situation& situation) const {
   std::size_t others = 0;
   for (const auto& [id, server] : servers_.all()) {
-    if (id == full || !servers_.up(id, now())) continue;
-    others += chunk.configuration.has(id) ? server.space.takes_writes()
-                                          : server.space.takes_replicas(now()) || !server.space.full();
+    if (id == full || !servers_.up(id, now()) || std::ranges::count(situation.reserved, id) > 0) continue;
+    others += !chunk.configuration.has(id) || server.space.takes_writes();
   }
-  return others >= minimum;
+  return others >= situation.minimum;
 }
 
 Task<> MemberFailures::reported_by_client(ServerId server, ChunkHandle handle, Version failed) {

@@ -46,7 +46,8 @@ class MemberFailures {
   // unanswered probe confirms nothing, and heartbeats decide.
   bool is_heard(ServerId member, ServerId primary, ServerProbe::Answer answer) const;
   // Without this member, which has no room, enough others could take writes.
-  bool can_go_on_without(ServerId full, const Chunk& chunk, std::size_t minimum) const;
+  bool can_go_on_without(ServerId full, const Chunk& chunk, const Situation& situation) const;
+  std::vector<ServerId> too_full_to_take_over(ChunkHandle handle, const Chunk& chunk) const;
   // The primary cannot make the version active because of this member, for some time already. This weighs as much as
   // its report.
   Task<> blame(ServerId member, ChunkHandle handle, Chunk chunk, bool heard);

@@ -52,7 +52,7 @@ struct Situation {
   std::vector<MemberStatus> members;
   ServerId primary;
   std::vector<ServerId> learners;  // that could join, best first
-  std::vector<ServerId> reserved;  // no learners, because their remaining space is for writers
+  std::vector<ServerId> reserved;  // no learners, because they cannot spare the space
   std::size_t goal = 3;
   std::size_t minimum = 2;
   bool unwritten = false;

@@ -163,6 +163,21 @@ TEST_F(MembersTest, I21_NeverBelowTheMinimum) {
   EXPECT_EQ(found(layout.handle).chunk.version, Version{2});
 }
 
+TEST_F(MembersTest, AFullMemberGivesWayOnlyToAServerWithRoomForTheWriteToo) {
+  add_servers(3);
+  const bus::ChunkLayout layout = locate(make_file("/f")).value();
+  FakeServer& other = secondary(layout, 0);
+  other.free = kChunkSize + 4096;
+  ASSERT_EQ(report_failure(layout, other.id, true, Code::no_space), Version{2});
+  const auto report_second = [&] {
+    world.clock.run_for(2s);
+    return report_failure(server(layout.primary), layout.handle, {2}, secondary(layout, 1).id, true, Code::no_space);
+  };
+  EXPECT_EQ(report_second(), Version{});
+  other.free = kChunkSize + (1 << 20);
+  EXPECT_EQ(report_second(), Version{3});
+}
+
 TEST_F(MembersTest, MembersThatWereFullAreTriedAgainAsSoonAsTheyHaveRoom) {
   add_servers(3);
   const InodeId file = make_file("/f");
