@@ -158,7 +158,7 @@ Task<> ChunkActivator::attempt(ChunkHandle handle, Purpose purpose) {
     const Inode* inode = state_.names().inode(chunk.inode);
     if (inode != nullptr && inode->ack != chunk.configuration.ack) situation.renew = true;
     if (active_.has_lagging_member(handle, chunk.configuration.version)) situation.renew = true;
-    if (purpose.background) situation.reserved = reserved_(handle, chunk);
+    situation.reserved = purpose.background ? reserved_(handle, chunk) : failures_.too_full_to_take_over(handle, chunk);
     const bool changed = co_await reconfigurer_.change(handle, chunk, std::move(situation));
     if (changed) continue;
     if (++orders > kOrdersAlwaysTried && now() - begun > kFurtherOrdersWithin) break;

@@ -64,15 +64,15 @@ ChunkHandle ChunkPlacer::next_handle() {
   return last_given_ = last_given_.next();
 }
 
-ChunkPlacer::WithRoom ChunkPlacer::count_with_room() const {
+ChunkPlacer::WithRoom ChunkPlacer::count_with_room(std::uint64_t bytes) const {
   WithRoom count;
   for (const auto& [id, server] : servers_.all()) {
     if (!servers_.up(id, now()) || state_.directives().spared(id, state_.time_at(now()))) continue;
     const SpaceAccount account = server.account();
-    const bool fits = fits_on_a_disk(server, settings_.room);
+    const bool fits = fits_on_a_disk(server, bytes);
     const std::uint64_t purged = account.after_purging() - std::min(account.garbage, server.refused_garbage_bytes);
     count.now += fits ? 1 : 0;
-    count.after_purging += fits || (purged > account.now.free && purged >= settings_.room) ? 1 : 0;
+    count.after_purging += fits || (purged > account.now.free && purged >= bytes) ? 1 : 0;
   }
   return count;
 }

@@ -10,6 +10,7 @@
 // Owned by Layout; lives on its loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -52,11 +53,15 @@ class ChunkPlacer {
   // Whether servers may hear of a handle from next_handle() at once, because no later leader will use it.
   bool is_reserved(ChunkHandle handle) const { return handle <= last_reserved(); }
 
-  // How many running servers could take a new chunk.
+  // The space for the copy of a chunk, and for a repeated write of up to one fragment.
+  static std::uint64_t room_to_take_over(std::uint64_t length) {
+    return length + std::min<std::uint64_t>(length, 1 << 20);
+  }
+  // How many running servers could take a chunk that needs this much space.
   struct WithRoom {
     std::size_t now = 0, after_purging = 0;
   };
-  WithRoom count_with_room() const;
+  WithRoom count_with_room(std::uint64_t bytes) const;
   // The number of members that a chunk of this file needs to be written to.
   std::size_t minimum(InodeId file, std::uint32_t goal) const;
   std::size_t minimum(const bus::Policy& rules, std::uint32_t goal) const;

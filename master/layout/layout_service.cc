@@ -115,7 +115,7 @@ Task<Reply> LayoutService::with_room(Task<Reply> (LayoutService::*locate)(Ask, b
     Result<Reply> located = co_await (this->*locate)(ask, caller).outcome();
     const Code code = located ? Code::ok : located.error().code;
     const bool may_lack_space = code == Code::not_enough_servers || code == Code::no_space;
-    if (!may_lack_space || !co_await layout_.purges.wait(ask.inode)) co_return std::move(located);
+    if (!may_lack_space || !co_await layout_.purges.pause(ask.inode)) co_return std::move(located);
   }
 }
 

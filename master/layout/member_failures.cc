@@ -128,9 +128,9 @@ bool MemberFailures::is_heard(ServerId member, ServerId primary, ServerProbe::An
 
 // A server that has room only for the copy would refuse the repeated write too, and be left with a stale replica.
 std::vector<ServerId> MemberFailures::too_full_to_take_over(ChunkHandle handle, const Chunk& chunk) const {
-  constexpr std::uint64_t kRepeatedWrite = 1 << 20;  // a fragment
+  if (chunk.configuration.unwritten) return {};
   const std::uint64_t length = size_of_copy(state_, servers_, handle, chunk);
-  const std::uint64_t needed = std::max(state_.chunk_size(), length + std::min(length, kRepeatedWrite));
+  const std::uint64_t needed = std::max(state_.chunk_size(), ChunkPlacer::room_to_take_over(length));
   std::vector<ServerId> full;
   for (const auto& [id, server] : servers_.all()) {
     const FreeSpace& space = server.space.space();

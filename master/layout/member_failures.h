@@ -36,6 +36,8 @@ class MemberFailures {
   // The primary did not make the configuration active. Succeeds if the master learned something or changed the chunk,
   // so that another try makes sense. conflict: the primary cannot resume the version · unavailable.
   Task<> order_failed(ChunkHandle handle, Chunk chunk, Error error);
+  // The servers that lack the room for a copy of the chunk and for the write that its writer will repeat.
+  std::vector<ServerId> too_full_to_take_over(ChunkHandle handle, const Chunk& chunk) const;
 
   // Called when a primary has failed to work with another member.
   std::function<void(ServerId primary, ServerId member)> on_failed_path;
@@ -47,7 +49,6 @@ class MemberFailures {
   bool is_heard(ServerId member, ServerId primary, ServerProbe::Answer answer) const;
   // Without this member, which has no room, enough others could take writes.
   bool can_go_on_without(ServerId full, const Chunk& chunk, const Situation& situation) const;
-  std::vector<ServerId> too_full_to_take_over(ChunkHandle handle, const Chunk& chunk) const;
   // The primary cannot make the version active because of this member, for some time already. This weighs as much as
   // its report.
   Task<> blame(ServerId member, ChunkHandle handle, Chunk chunk, bool heard);

@@ -4,32 +4,45 @@
 
 namespace gfs::master {
 
-Task<bool> PurgeWait::wait(InodeId file) {
-  constexpr Duration kLookForRoom = 250ms;
-  const Inode* inode = state_.names().inode(file);
-  if (inode == nullptr) co_return false;
-  const std::size_t needed = placer_.minimum(file, inode->replicas);
-  for (bool has_waited = false;; has_waited = true) {
-    const ChunkPlacer::WithRoom servers = placer_.count_with_room();
-    if (servers.now >= needed) co_return has_waited;
-    if (servers.after_purging < needed) co_return false;
-    const Instant now = executor_.now();
-    if (now >= shortages_.try_emplace(needed, now).first->second + kLongest) co_return false;
-    PROBE("a writer waited for a purge");
-    waiting_until_ = now + 2 * kLookForRoom;
-    co_await executor_.sleep(kLookForRoom);
+Task<bool> PurgeWait::pause(InodeId file) {
+  constexpr Duration kPauseForPurge = 500ms;
+  const std::size_t servers = servers_for(file);
+  const Instant now = executor_.now();
+  if (!is_any_room_coming(servers) || now >= shortages_.try_emplace(servers, now).first->second + kLongest)
+    co_return false;
+  PROBE("a writer waited for a purge");
+  waiting_until_ = now + 2 * kPauseForPurge;
+  co_await executor_.sleep(kPauseForPurge);
+  co_return true;
+}
+
+Task<> PurgeWait::wait(InodeId file) {
+  while (is_coming(servers_for(file), state_.chunk_size())) {
+    if (!co_await pause(file)) co_return;
   }
 }
 
 Task<> PurgeWait::wait_if_refused(InodeId file, ChunkHandle handle) {
-  if (refused_.contains(handle, executor_.now())) (void)co_await wait(file);
+  if (refused_.contains(handle, executor_.now())) co_await wait(file);
 }
 
 void PurgeWait::tick() {
-  if (shortages_.empty()) return;
-  const ChunkPlacer::WithRoom servers = placer_.count_with_room();
-  std::erase_if(shortages_,
-                [&servers](const auto& one) { return servers.now >= one.first || servers.after_purging < one.first; });
+  std::erase_if(shortages_, [this](const auto& one) { return !is_any_room_coming(one.first); });
+}
+
+std::size_t PurgeWait::servers_for(InodeId file) const {
+  const Inode* inode = state_.names().inode(file);
+  return inode == nullptr ? 0 : placer_.minimum(file, inode->replicas);
+}
+
+bool PurgeWait::is_coming(std::size_t servers, std::uint64_t bytes) const {
+  const ChunkPlacer::WithRoom with_room = placer_.count_with_room(bytes);
+  return with_room.now < servers && with_room.after_purging >= servers;
+}
+
+bool PurgeWait::is_any_room_coming(std::size_t servers) const {
+  const std::uint64_t chunk = state_.chunk_size();
+  return is_coming(servers, chunk) || is_coming(servers, ChunkPlacer::room_to_take_over(chunk));
 }
 
 }  // namespace gfs::master

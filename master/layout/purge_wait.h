@@ -23,8 +23,10 @@ class PurgeWait {
   PurgeWait(const MasterState& state, const ChunkPlacer& placer, Executor& executor)
       : state_(state), placer_(placer), executor_(executor) {}
 
-  // Returns whether it has waited, and a chunk of the file fits now.
-  Task<bool> wait(InodeId file);
+  // After a failure for lack of space: pauses for a moment and returns true if another try is worth it.
+  Task<bool> pause(InodeId file);
+  // Waits until a new chunk of the file fits, or waiting is useless.
+  Task<> wait(InodeId file);
   // The same, but only if a member has just refused a write to this chunk for lack of space.
   Task<> wait_if_refused(InodeId file, ChunkHandle handle);
   void note_refused(ChunkHandle handle) { refused_.note(handle, executor_.now()); }
@@ -33,6 +35,12 @@ class PurgeWait {
   bool has_waiters() const { return executor_.now() < waiting_until_; }
 
  private:
+  // The number of servers that a chunk of the file needs. 0: the file is gone.
+  std::size_t servers_for(InodeId file) const;
+  // Whether that many servers will have this much space after purging, but not before.
+  bool is_coming(std::size_t servers, std::uint64_t bytes) const;
+  bool is_any_room_coming(std::size_t servers) const;
+
   const MasterState& state_;
   const ChunkPlacer& placer_;
   Executor& executor_;

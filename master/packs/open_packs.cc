@@ -197,7 +197,7 @@ Task<> OpenPacks::begin(Lane lane, std::string path) {
 }
 
 Task<ChunkHandle> OpenPacks::give_chunk(InodeId pack) {
-  (void)co_await layout_.purges.wait(pack);
+  co_await layout_.purges.wait(pack);
   co_await layout_.creator.create(pack, 0);
   const ChunkHandle handle = state_.chunks().at(pack, 0);
   co_await layout_.activator.make_writable(handle);
