@@ -165,7 +165,9 @@ TEST_F(MembersTest, I21_NeverBelowTheMinimum) {
 
 TEST_F(MembersTest, AFullMemberGivesWayOnlyToAServerWithRoomForTheWriteToo) {
   add_servers(3);
-  const bus::ChunkLayout layout = locate(make_file("/f")).value();
+  const InodeId file = make_file("/f");
+  const bus::ChunkLayout layout = locate(file).value();
+  ASSERT_TRUE(call(bus::SetSize{file, kChunkSize}));
   FakeServer& other = secondary(layout, 0);
   other.free = kChunkSize + 4096;
   ASSERT_EQ(report_failure(layout, other.id, true, Code::no_space), Version{2});
