@@ -55,13 +55,17 @@ Task<> QuarantineMoves::quarantine_now(ChunkHandle handle, Version version, Vers
   Chunk* chunk = co_await chunks_.held(handle);
   ChunkUse use(chunk);
   co_await may_leave(*chunk, version, fence);
-  if (chunk->dirty()) co_await checkpoints_.write_meta(handle);
+  Result<> saved;
+  if (chunk->dirty()) saved = co_await checkpoints_.write_meta(handle).outcome();
+  // A disk without room for the metadata would never get rid of its garbage. It purges its quarantine at once anyway.
+  const bool is_full = !saved && saved.error().code == Code::no_space;
+  if (!is_full) co_await std::move(saved);
   Semaphore::Held turn = co_await chunk->activity->gate.take(1);
   co_await core_.usable();
   co_await drained(chunk);
   co_await may_leave(*chunk, version, fence);
   // If the metadata file is lost, the files go into quarantine as they are.
-  bool changed = chunk->dirty();
+  bool changed = chunk->dirty() && !is_full;
   if (changed) {
     const Result<> loaded = co_await chunks_.load(chunk).outcome();
     changed = loaded || loaded.error().code == Code::overloaded;
@@ -77,8 +81,10 @@ Task<> QuarantineMoves::quarantine_now(ChunkHandle handle, Version version, Vers
                           .why = why,
                           .bytes = chunk->length};
   std::string target = entry.path();
+  if (is_full && chunk->dirty()) co_await stand_in(meta_path(handle));
   co_await put_away(handle, target);
   gone = chunks_.remove(handle);
+  chunks_.dirty().erase(handle);
   core_.quarantine.add(entry);
   log::info("chunk_quarantined", {{"chunk", handle},
                                   {"version", entry.version},
@@ -121,10 +127,11 @@ Task<> QuarantineMoves::put_away(ChunkHandle handle, std::string target) {
   co_await std::move(moved);
 }
 
-// Creates an empty metadata file in place of a lost one. The replica can go into quarantine with it; restore() will
-// fail.
+// Creates an empty metadata file in place of a lost or outdated one. The replica can go into quarantine with it;
+// restore() will fail.
 Task<> QuarantineMoves::stand_in(std::string path) {
   std::shared_ptr<File> file = co_await core_.disk.open(path, Disk::Mode::write);
+  co_await file->truncate(0);
   co_await file->sync();
 }
 

@@ -329,6 +329,23 @@ TEST_F(QuarantineTest, PurgeFreesADiskThatHasNoByteLeft) {
   EXPECT_FALSE(store().chunks().find(kChunk));
 }
 
+TEST_F(QuarantineTest, AChangedReplicaLeavesADiskThatHasNoByteLeft) {
+  for (const bool is_purged : {false, true}) {
+    fresh(1);
+    ASSERT_TRUE(adopt(kChunk, 2));
+    checkpoint_and_reopen();
+    make_chunk();
+    platter->set_capacity(platter->used());
+    const Result<> away = put_away(3);
+    ASSERT_TRUE(away) << away.error().text();
+    if (is_purged) EXPECT_EQ(world.run(store().moves().purge(kNow + 1, 10)).value().bytes, 70006u);
+    platter->set_capacity(1 << 30);
+    open();
+    EXPECT_FALSE(store().chunks().find(kChunk));
+    EXPECT_FALSE(restore()) << "outdated metadata must not pass for the replica's";
+  }
+}
+
 TEST_F(QuarantineTest, PurgeUnlinksNoMoreThanEnough) {
   open();
   for (std::uint64_t handle : {1, 2, 3}) {
