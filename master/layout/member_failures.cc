@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "bus/messages/cluster/chunk_replicas.h"
-#include "master/repair/space_census.h"
+#include "master/servers/chunk_lengths.h"
 
 namespace gfs::master {
 
