@@ -48,7 +48,7 @@ class ChunkActivator {
 
   // Makes the chunk's configuration active, or another one if need be. `failed`: a client could not use this version.
   Task<> activate(ChunkHandle handle, Version failed = {});
-  // The same for repair: a version that cannot be made active for some time gives way to the next one, and no server
+  // The same for repair: a version that cannot be made active for some time is replaced by the next one, and no server
   // joins that needs its space for writers.
   Task<> settle(ChunkHandle handle);
   // Activates the next version, unless an attempt for this chunk is already running.
