@@ -2,8 +2,9 @@
 //
 // A server that was full gets no copies of existing chunks until a little more than one chunk is free, and for at least
 // a minute. That delay doubles each time it fills up again within an hour, up to half an hour. New chunks are placed
-// there as soon as one fits. The delay ends when deleted replicas have made room: on a disk that the trash keeps nearly
-// full, a long repair runs out of space again and again.
+// there as soon as one fits, and so is a copy that a waiting writer needs to reach the minimum of replicas. The delay
+// ends when deleted replicas have made room: on a disk that the trash keeps nearly full, a long repair runs out of
+// space again and again.
 //
 // Pure: `now` is an argument. Owned by ServerTable.
 #pragma once
