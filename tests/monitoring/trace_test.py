@@ -41,6 +41,13 @@ def nodes_with(spans: list[Span], name: str, kind: str | None = None) -> set[str
     return {one["tags"].get("gfs.node", "client") for one in spans if (one["name"], one.get("kind")) == (name, kind)}
 
 
+def is_overtaken(order: Span, answered: int, spans: list[Span]) -> bool:
+    """Whether the replica had confirmed a later order by then, which confirms this one without its own reply."""
+    return (order["name"], order.get("kind")) == ("replica.apply", "CLIENT") and any(
+        (other["name"], other["tags"].get("gfs.peer")) == (order["name"], order["tags"]["gfs.peer"])
+        and order["timestamp"] <= other["timestamp"] and end(other) <= answered for other in spans)
+
+
 def collected(collector: Receiver) -> list[Span]:
     return [span for batch in collector.bodies for span in batch]
 
@@ -57,7 +64,8 @@ class Traces(unittest.TestCase):
                 self.assertEqual([other["name"] for other in children], [one["name"]])
             parent = by_id[one.get("parentId", root["id"])]
             self.assertGreaterEqual(one["timestamp"] + SLACK, parent["timestamp"], one)
-            if one.get("kind") != "CONSUMER":  # the sender does not wait for a push
+            is_push = one.get("kind") == "CONSUMER"  # the sender does not wait for it
+            if not is_push and not is_overtaken(one, end(parent) + SLACK, spans):
                 self.assertLessEqual(end(one), end(parent) + SLACK, (one, parent))
         covered = reached = 0
         for one in sorted((one for one in spans if one.get("parentId") == root["id"]), key=lambda s: s["timestamp"]):
