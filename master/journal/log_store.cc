@@ -325,7 +325,7 @@ Task<> LogStore::reopen_at(std::uint64_t index) {
   const std::string name = segment_name(segments_.back());
   std::shared_ptr<File> file = co_await disk_.open(path_of(name), Disk::Mode::write);
   Bytes bytes = co_await read_whole(file);
-  SegmentHeader header = co_await decode_segment_header(bytes);
+  const SegmentHeader header = (co_await begin_segment(name, bytes, nullptr)).header;
   std::uint64_t end = kSegmentHeaderSize;
   std::uint32_t before = header.crc;
   std::uint64_t term = term_;

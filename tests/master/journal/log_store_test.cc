@@ -221,6 +221,17 @@ TEST_F(LogStoreTest, M05ZeroedAndExchangedBytesInTheMiddleAreRefused) {
   expect_refused("an older block of the same file", {"offset", "index"});
 }
 
+TEST_F(LogStoreTest, ACutNamesASegmentThatWasDamagedWhileOpen) {
+  fill(5);
+  LogStore log(*disk, random, settings);
+  ASSERT_TRUE(open(log));
+  put_file(kFirst, "?" + file(kFirst).substr(1));
+  const Result<> cut = world.run(log.cut_after(3));
+  ASSERT_FALSE(cut);
+  EXPECT_EQ(cut.error().code, Code::corrupt);
+  EXPECT_THAT(cut.error().message, HasSubstr("0000000000000001.log is damaged at offset 0"));
+}
+
 TEST_F(LogStoreTest, AMissingRecordIsRefused) {
   fill(4);
   std::string whole = file(kFirst);

@@ -226,7 +226,9 @@ void Cluster::run_master(int number) {
   };
   settings.fatal = [this, number, of = machine.lives, life = name_of_life(machine)](const Error& error) {
     masters_[number].life->ready = false;
-    if (masters_[number].had_bad_file && is_disk_error(error)) return start_again(number, of);
+    // The next start must repair the damage; master_started() reports it otherwise.
+    const bool of_bad_file = is_disk_error(error) || error.code == Code::corrupt;
+    if (masters_[number].had_bad_file && of_bad_file) return start_again(number, of);
     broken_.push_back(life + ", gave up: " + error.text());
   };
   life.master =
