@@ -313,6 +313,7 @@ void ChunkServer::Parts::connect_data_path(ServerId self) {
   };
   to.order.on_written = [&to](ChunkHandle handle, bool over) { to.written.note(handle, over); };
   to.order.on_synced = [&to](ChunkHandle handle) { to.written.note_synced(handle); };
+  to.configures.on_overwritten = [&to](ChunkHandle handle) { to.written.note_overwritten(handle); };
   to.reads.has_unreported_overwrite = [&to](ChunkHandle handle) { return to.written.has_overwrite(handle); };
   to.forks.on_forked = [&to](ChunkHandle source, ChunkHandle fork) { to.written.note_fork(source, fork); };
   if (settings.on_acknowledged) {

@@ -248,6 +248,8 @@ Task<ConfigureService::Settled> ConfigureService::make_equal(bus::Configure ask,
   }
   Error error = failed(ask, "resync", copying, results);
   if (!error.why.empty()) co_await fail(std::move(error));
+  const auto was_overwritten = [&state](const MemberState& one) { return lacks_overwrite(one, state); };
+  if (on_overwritten && std::ranges::any_of(states, was_overwritten)) on_overwritten(ask.handle);
   co_return settled;
 }
 

@@ -20,6 +20,7 @@
 // Owned by ChunkServer; lives on its executor's thread. An activation goes on if the connection of its order is lost.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -42,6 +43,9 @@ class ConfigureService {
       : endpoint_(endpoint), disks_(disks), replica_(replica), copies_(copies), order_(order), self_(self) {}
 
   Task<bus::Configure::Reply> configure(bus::Configure ask, bus::Caller caller);
+
+  // Called when a resync has completed an overwrite that was never committed. May be empty.
+  std::function<void(ChunkHandle)> on_overwritten;
 
  private:
   using Key = std::pair<ChunkHandle, Version>;

@@ -46,6 +46,13 @@ class WrittenChunks {
     written.overwritten_at = now;
     written.overwritten_ms = std::max(written.overwritten_ms, overwritten_ms);
   }
+  // The chunk must have been noted.
+  void make_due(ChunkHandle handle, Instant now) {
+    Entry& entry = chunks_.at(handle);
+    entry.written.first = now - kLongest;
+    due_.erase({std::exchange(entry.due, now), handle});
+    due_.emplace(now, handle);
+  }
   void note_synced(ChunkHandle handle) {
     auto found = chunks_.find(handle);
     if (found != chunks_.end()) found->second.written.synced = true;

@@ -28,6 +28,11 @@ class WrittenReports {
     chunks_.note(handle, executor_.now(), over ? std::max<std::int64_t>(master_.master_says(), 1) : 0);
   }
   void note_synced(ChunkHandle handle) { chunks_.note_synced(handle); }
+  // The callback for ConfigureService::on_overwritten. No writer will report this change, so it is due immediately.
+  void note_overwritten(ChunkHandle handle) {
+    note(handle, true);
+    chunks_.make_due(handle, executor_.now());
+  }
   // The callback for ForkService::on_forked.
   void note_fork(ChunkHandle source, ChunkHandle fork) { chunks_.note_fork(source, fork, executor_.now()); }
 

@@ -95,6 +95,12 @@ bool same_content(const bus::ReplicaState& one, const bus::ReplicaState& other) 
   return one.length == other.length && one.sealed == other.sealed && one.digest == other.digest;
 }
 
+bool lacks_overwrite(const MemberState& member, const bus::ReplicaState& base) {
+  const bus::ReplicaState& state = member.state;
+  if (!can_be_base(member) || state.suspect || state.damaged || position_of(state) >= position_of(base)) return false;
+  return state.length == base.length && state.sealed == base.sealed && state.digest != base.digest;
+}
+
 bool differs(const MemberState& member, const bus::ReplicaState& base) {
   const bool same_place = member.state.version == base.version && member.state.serial == base.serial;
   if (!member.held || !same_place || member.state.suspect || !same_content(member.state, base)) return true;

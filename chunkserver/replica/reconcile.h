@@ -41,6 +41,10 @@ Result<std::size_t> choose_base(const std::vector<MemberState>& members, bool sa
 // they have.
 bool differs(const MemberState& member, const bus::ReplicaState& base);
 
+// Whether a resync gives the member an overwrite that it has missed. Such a write was never committed, so no primary
+// has reported it, but readers see it from then on.
+bool lacks_overwrite(const MemberState& member, const bus::ReplicaState& base);
+
 // Equal length, seal and digest, whatever the version and serial are.
 bool same_content(const bus::ReplicaState& one, const bus::ReplicaState& other);
 

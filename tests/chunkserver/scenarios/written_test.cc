@@ -105,6 +105,21 @@ TEST_F(WrittenScenario, MasterHearsOfChunksThatWereWrittenTo) {
   EXPECT_EQ(master.written.size(), 3u) << "one report for each pause";
 }
 
+TEST_F(WrittenScenario, AFailedOverwriteIsReportedWhenAResyncCompletesIt) {
+  start(2);
+  ASSERT_TRUE(configure(1, {0, 1}, true));
+  ASSERT_TRUE(write({0, 1}, 1, 0, "hello"));
+  ASSERT_TRUE(sync(0, 1));
+  ASSERT_TRUE(reported());
+  nodes[1]->kill();
+  ASSERT_FALSE(write({0}, 1, 0, "J"));
+  restart(1);
+  ASSERT_TRUE(configure(2, {1, 0}, false));
+  ASSERT_EQ(read(1, 2), "Jello");
+  world.run_for(2s);
+  EXPECT_NE(master.written.back().overwritten_ms, 0);
+}
+
 TEST_F(WrittenScenario, AnOverwriteIsNotDatedAheadOfTheMaster) {
   start(1);
   ASSERT_TRUE(configure(1, {0}, true));
