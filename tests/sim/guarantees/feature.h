@@ -17,6 +17,8 @@ class Feature {
   virtual Task<> after_backup() { co_return; }
   // A restore has discarded the changes of this period.
   virtual void note_restore(Instant, Instant) {}
+  // Whether the last restore may have discarded an overwrite of this packed file, so that health must name it.
+  virtual bool may_lack_overwrite(const std::string&) const { return false; }
   // Runs when the site is whole again.
   virtual Task<> after_outage() { co_return; }
   // After the users have ended.

@@ -73,10 +73,17 @@ Task<> FileJobs::deliver_by(Way way, Filesystem& filesystem, std::string name) {
   }
   if (way == Way::renamed) (void)co_await filesystem.rename(path, path + "-done");
   if (way == Way::rewritten) {
+    overwritten_until_[path] = Instant::max();
     const std::shared_ptr<client::File> file = co_await filesystem.open(path, Filesystem::Open::write);
     co_await file->write(0, Bytes::of(content_of(name, 2)));
     co_await file->close();
+    overwritten_until_[path] = stage_.site.now();
   }
+}
+
+bool FileJobs::may_lack_overwrite(const std::string& path) const {
+  const auto found = overwritten_until_.find(path);
+  return found != overwritten_until_.end() && !lost_.empty() && found->second >= lost_.back().first;
 }
 
 Task<> FileJobs::write_slowly(Filesystem& filesystem, std::string path, std::string content) {

@@ -21,6 +21,7 @@ class FileJobs final : public Feature {
   Task<> start(TaskGroup& tasks) override;
   // A restore has discarded the changes of this period.
   void note_restore(Instant from, Instant to) override { lost_.emplace_back(from, to); }
+  bool may_lack_overwrite(const std::string& path) const override;
   // After the writer has ended.
   Task<> check() override;
 
@@ -44,6 +45,7 @@ class FileJobs final : public Feature {
   std::set<std::string> contents_;         // that a writer has begun to write
   std::map<std::string, Period> arrived_;  // by content, with the period in which its file was changed
   std::set<std::string> awaited_;          // contents whose worker is to sync the result and keep the job for a while
+  std::map<std::string, Instant> overwritten_until_;  // by path
   std::vector<Period> lost_;
   TaskGroup tasks_;
 };

@@ -1,5 +1,7 @@
 #include "tests/sim/guarantees/guarantees_run.h"
 
+#include <sstream>
+
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/backup/restore.h"
@@ -142,6 +144,24 @@ class Outages {
     co_await restore_on(stage_, machine, std::move(backup));
     co_await op_.pause(15s, 40);  // servers that the backup does not know have time to register
     co_await op_.rebuild();
+    co_await op_.command("check the files in doubt", std::bind_front(&Outages::confirm_doubts, this));
+  }
+
+  // The warning stays, and fails the next inspection, if it names a file without a reason.
+  Task<> confirm_doubts(client::Filesystem& filesystem) {
+    for (const bus::Diagnose::Finding& finding : (co_await filesystem.diagnose()).findings) {
+      if (finding.code == "GFS_FILES_IN_DOUBT" && has_reason_for_each(finding.text))
+        co_await filesystem.mute(finding.code, 1s);
+    }
+  }
+
+  bool has_reason_for_each(const std::string& clauses) const {
+    std::istringstream in(clauses);
+    for (std::string path, rest; in >> path && std::getline(in, rest, ';');) {
+      const auto explains = [&path](const auto& feature) { return feature->may_lack_overwrite(path); };
+      if (std::ranges::none_of(features_, explains)) return false;
+    }
+    return true;
   }
 
   Task<> restart_servers() {
