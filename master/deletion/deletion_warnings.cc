@@ -29,7 +29,8 @@ std::string describe_loss(const DeletionRecords::Subject& subject, const Deletio
 std::vector<DeletionWarning> recent_losses(const MasterState& state, WallMs now) {
   std::vector<DeletionWarning> warnings;
   for (const auto& [subject, loss] : state.deletions().losses()) {
-    if (DeletionRecords::is_reported(subject, loss, now))
+    const bool is_gone = subject.kind == DeletionRecords::Kind::kept_by_fetch && !state.names().find(subject.path);
+    if (DeletionRecords::is_reported(subject, loss, now) && !is_gone)
       warnings.push_back({std::string(DeletionRecords::health_code(subject.kind)), describe_loss(subject, loss)});
   }
   return warnings;

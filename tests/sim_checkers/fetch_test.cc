@@ -243,10 +243,54 @@ TEST_F(FetchTest, VersionsThatDoNotFitStayAsTheyAreUntilTheNextFetch) {
   run(filesystem->set_directory_policy("/d", {.quota_bytes = 1000}));
   EXPECT_EQ(fetch("usb"), 2U) << said;
   EXPECT_EQ(text("file") + text("db") + text("db-journal"), "old" + header + "oldold journal");
-  EXPECT_EQ(kept("1/file") + kept("1/db"), "missingmissing");
+  EXPECT_FALSE(health().contains("GFS_FILES_IN_DOUBT")) << "nothing is kept";
   run(filesystem->set_directory_policy("/d", {}));
   EXPECT_EQ(fetch("usb"), 0U) << said;
   EXPECT_TRUE(text("file") + text("db") == large + header + large) << said;
+}
+
+struct FetchQuotaTest : FetchTest {
+  // The quota has room for one version of each file. The first loser fits too, but then the last file does not.
+  void fetch_with_quota_on(const std::string& directory) {
+    store("a", old_text);
+    store("db", header + old_text);
+    store("db-journal", "old journal");
+    back_up();
+    for (const char* name : {"a", "z"}) store(name, new_text);
+    store("db", header + new_text);
+    copy_to("usb");
+    restore();
+    run(filesystem->set_directory_policy(directory, {.trash_ms = to_ms(24h), .quota_bytes = 3500}));
+    EXPECT_EQ(fetch("usb"), 0U) << said;
+    EXPECT_TRUE(text("a") + text("db") + text("z") == new_text + header + new_text + new_text) << said;
+  }
+
+  const std::string old_text = std::string(1000, 'o'), new_text = std::string(1000, 'n');
+};
+
+TEST_F(FetchQuotaTest, KeptVersionsMoveToTheRoot) {
+  fetch_with_quota_on("/d");
+  const auto moved = [this](const std::string& name) { return get("/.gfs-fetch.kept/1/d/1/" + name).value_or(""); };
+  EXPECT_TRUE(moved("a") + moved("db") + moved("db-journal") == old_text + header + old_text + "old journal") << said;
+  EXPECT_TRUE(health().contains("files in /.gfs-fetch.kept"));
+  EXPECT_FALSE(health().contains("/d/.gfs-fetch.kept"));
+}
+
+TEST_F(FetchQuotaTest, KeptVersionsGoToTheTrashIfTheRootHasTheQuota) {
+  fetch_with_quota_on("/");
+  EXPECT_TRUE(said.contains("kept in the trash")) << said;
+  EXPECT_FALSE(health().contains("GFS_FILES_IN_DOUBT"));
+}
+
+TEST_F(FetchTest, WithoutATrashAQuotaDestroysNoVersion) {
+  store("file", std::string(1000, 'o'));
+  back_up();
+  store("file", std::string(1000, 'n'));
+  copy_to("usb");
+  restore();
+  run(filesystem->set_directory_policy("/", {.trash_ms = 0, .quota_bytes = 1500}));
+  EXPECT_EQ(fetch("usb"), 1U) << said;
+  EXPECT_EQ(text("file").front(), 'o');
 }
 
 TEST_F(FetchTest, AnUndecidedVersionIsBesideTheNameAndLinked) {

@@ -32,12 +32,98 @@ bool is_below_any(const std::string& name, const std::set<std::string>& director
   return false;
 }
 
+// Where the versions go that lose their names. They count against quotas, and leave the fetched directory when a file
+// needs their room: for the root of the cluster, or else for the trash. Its functions take and return whole paths.
+class KeptDirectory {
+ public:
+  KeptDirectory(const Options& options, Filesystem& filesystem, Target& cluster)
+      : options_(options), filesystem_(filesystem), cluster_(cluster) {}
+
+  Task<> begin() { number_ = co_await free_number(top_); }
+  // Each fetch that keeps versions has a number.
+  int number() const { return number_; }
+  bool is_inside() const { return where_ == Where::inside; }
+  bool is_trash() const { return where_ == Where::trash; }
+  bool is_used() const { return is_used_ || number_ > 1; }
+
+  // The master reports the new directory in its health.
+  Task<std::string> make_place(std::string name) {
+    is_used_ = true;
+    const std::string place = fmt::format("{}/{}/{}", top_, number_, name);
+    co_await make_parents(place);
+    co_return place;
+  }
+
+  // No version may be on its way meanwhile.
+  Task<> move_out() {
+    const Result<bus::GetPolicy::Reply> root = co_await filesystem_.policy("/").outcome();
+    if (!root && root.error().code != Code::not_allowed) co_await fail(root.error());
+    co_await remove_if_empty();
+    std::string from = top_;
+    if (root && root->own.quota_bytes < 0 && root->own.quota_files < 0 && options_.source != "/") {
+      const std::string shared = transfer::join("/", kFetchKeptName);
+      const std::string outside = fmt::format("{}/{}{}", shared, co_await free_number(shared), options_.source);
+      co_await make_parents(outside);
+      if (co_await cluster_.find(from)) co_await cluster_.rename(from, outside);
+      top_ = outside;
+      where_ = Where::root;
+    } else {
+      if (!co_await has_trash(options_.source)) co_return;
+      from += fmt::format("/{}", number_);  // earlier fetches have promised that their versions stay
+      co_await cluster_.remove(from);
+      where_ = Where::trash;
+    }
+    options_.warn(fmt::format("a quota has no room for {}, so these versions are kept in {}", from,
+                              is_trash() ? "the trash until they expire" : top_));
+  }
+
+  Task<bool> has_trash(std::string directory) {
+    co_return (co_await filesystem_.policy(directory)).effective.trash_ms != 0;
+  }
+
+  // A version that did not fit has left its directories.
+  Task<> remove_if_empty() {
+    for (const std::string& path : {fmt::format("{}/{}", top_, number_), outermost(top_)}) {
+      if (is_used() && co_await cluster_.find(path) && co_await cluster_.count_files(path) == 0)
+        co_await cluster_.remove(path);
+    }
+  }
+
+ private:
+  enum class Where : std::uint8_t { inside, root, trash };
+
+  static std::string outermost(const std::string& path) {
+    return path.substr(0, path.find(kFetchKeptName) + kFetchKeptName.size());
+  }
+
+  Task<int> free_number(std::string directory) {
+    int number = 1;
+    while (co_await cluster_.find(fmt::format("{}/{}", directory, number))) ++number;
+    co_return number;
+  }
+
+  // The directory is private, because it lacks the modes of the files' parents.
+  Task<> make_parents(std::string path) {
+    co_await cluster_.make_directory({parent_name(path)});
+    co_await cluster_.set_attributes({{.name = outermost(path), .attributes = {.mode = 0700}}});
+  }
+
+  const Options& options_;
+  Filesystem& filesystem_;
+  Target& cluster_;
+  std::string top_ = transfer::join(options_.source, kFetchKeptName);
+  Where where_ = Where::inside;
+  int number_ = 1;
+  bool is_used_ = false;
+};
+
 class FetchBack {
  public:
   FetchBack(const Options& options, Filesystem& source, Target& target, Totals& totals)
       : options_(options),
         source_(source, options.source),
         into_(transfer::cluster_target(source, options.source)),
+        cluster_(transfer::cluster_target(source, "")),
         from_(target),
         totals_(totals) {}
 
@@ -51,13 +137,14 @@ class FetchBack {
     }
     co_await restore_check_.run(source_.filesystem());
     into_->require_epoch(restore_check_.epoch());
+    cluster_->require_epoch(restore_check_.epoch());
     co_await into_->prepare();
     co_await into_->make_directory({kPartsName});
     co_await history_.begin(from_, *into_);
     if (history_.standing(Origin::backup) == Standing::ahead) co_await name_moved_files();
     co_await find_groups();
     includes_open_ = history_.restored_ms() != 0 && co_await from_.find(kOpenName);
-    while (co_await source_.find(kept_name(number_, ""))) ++number_;
+    co_await kept_.begin();
     for (client::Pages<Page> pages(std::bind_front(&FetchBack::list_copies, this)); pages.more();) {
       std::vector<Entry> entries = co_await pages.next();
       std::erase_if(entries, [](const Entry& entry) { return is_reserved(entry.name) || entry.name == kLostAndFound; });
@@ -66,6 +153,7 @@ class FetchBack {
     }
     co_await restore_check_.run(source_.filesystem());
     co_await into_->discard(kPartsName);
+    co_await kept_.remove_if_empty();
     co_await name_unreadable_files();
     for (const std::string& name : {kKeptName, kOpenName}) {
       if ((name == kKeptName || !includes_open_) && co_await from_.find(name))
@@ -196,12 +284,12 @@ class FetchBack {
     std::optional<Error> outage;
     const auto fetch_one = [&](std::size_t number, bool directories) -> Task<> {
       if (outage || entries[number].is_directory() != directories) co_return;
-      Result<> done = co_await fetch(entries[number], fit).outcome();
+      Result<> done = co_await fetch_within_quota(entries[number], fit).outcome();
       // Older files have to expire first.
       Executor& executor = source_.filesystem().executor();
       while (fit && !done && done.error().code == Code::quota_exceeded && executor.now() < last_progress_ + 1min) {
         co_await executor.sleep(2s);
-        done = co_await fetch(entries[number], fit).outcome();
+        done = co_await fetch_within_quota(entries[number], fit).outcome();
       }
       if (done) last_progress_ = executor.now();
       if (done) co_return;
@@ -217,6 +305,16 @@ class FetchBack {
     co_await transfer::for_each(entries.size(), transfer::kInFlight,
                                 [&](std::size_t number) { return fetch_one(number, false); });
     if (outage) co_await fail(*std::move(outage));
+  }
+
+  Task<> fetch_within_quota(Entry copy, bool fits) {
+    const bool was_inside = kept_.is_inside();
+    Result<> done = co_await with_slot(running_, fetch(copy, fits)).outcome();
+    if (done || done.error().code != Code::quota_exceeded || !was_inside || !kept_.is_used())
+      co_return co_await std::move(done);
+    const Semaphore::Held alone = co_await running_.take(transfer::kInFlight);
+    if (kept_.is_inside()) co_await kept_.move_out();
+    co_await fetch(std::move(copy), fits);
   }
 
   Task<> fetch(Entry copy, bool fits) {
@@ -294,19 +392,6 @@ class FetchBack {
     co_await into_->rename(part, copy.name);
   }
 
-  // Each fetch that keeps versions has a number.
-  static std::string kept_name(int number, const std::string& name) {
-    return transfer::join(fmt::format("{}/{}", kFetchKeptName, number), name);
-  }
-
-  // The master reports the new directory in its health. It is private, because it lacks the modes of the file's parents.
-  Task<std::string> make_place(std::string name) {
-    const std::string place = kept_name(number_, name);
-    co_await into_->make_directory({parent_name(place)});
-    co_await into_->set_attributes({{.name = std::string(kFetchKeptName), .attributes = {.mode = 0700}}});
-    co_return place;
-  }
-
   // Returns the first NAME.restored-N that is unused, also by journals.
   Task<std::string> place_beside(std::string name) {
     constexpr std::size_t kStemMax = 230;  // leaves room for the suffixes
@@ -320,16 +405,18 @@ class FetchBack {
 
   // Returns the end of a sentence that says where the copy is.
   Task<std::string> keep_copy(FileVersion copy, std::string name) {
-    for (int number = 1; number < number_; ++number) {
-      const FileVersion kept = co_await FileVersion::in(*into_, kept_name(number, name), copy.is_database);
+    for (int number = 1; number < kept_.number(); ++number) {
+      const std::string place = fmt::format("{}/{}/{}", kFetchKeptName, number, name);
+      const FileVersion kept = co_await FileVersion::in(*into_, place, copy.is_database);
       if (kept.has_main() && (co_await choice_.decide(copy, kept)).winner == Winner::both)
-        co_return "; the copy is in " + source_.path(kept.name);
+        co_return "; the copy is in " + source_.path(place);
     }
-    const Result<std::string> place = co_await make_place(std::move(name)).outcome();
-    const Result<> kept = place ? co_await fetch_version(std::move(copy), *place).outcome() : fail(place.error());
+    if (!kept_.is_inside()) co_return "; only the mirror has the copy, because of a quota";
+    const Result<std::string> place = co_await kept_.make_place(std::move(name)).outcome();
+    Result<> kept = place ? Result<>() : fail(place.error());
+    if (kept) kept = co_await fetch_version(copy, std::string(transfer::below(options_.source, *place))).outcome();
     if (!kept && client::is_temporary(kept.error().code)) co_await fail(kept.error());
-    co_return kept ? "; the copy is in " + source_.path(*place)
-                   : "; only the mirror has the copy: " + kept.error().message;
+    co_return kept ? "; the copy is in " + *place : "; only the mirror has the copy: " + kept.error().message;
   }
 
   Task<> replace(FileVersion present, FileVersion copy, Verdict verdict) {
@@ -345,45 +432,54 @@ class FetchBack {
     if (verdict.loser_is_prefix) {
       CHECK(present.files.size() == 1 && !is_undecided, "only a single file can be a prefix of its copy");
       co_await fetch_version(std::move(copy), present.name);
+    } else if (!is_undecided && kept_.is_trash() && co_await kept_.has_trash(transfer::parent_of(path))) {
+      options_.warn(fmt::format("{} as it was goes to the trash", path));
+      for (const Entry& file : copy.is_database ? present.files : std::vector<Entry>())
+        co_await into_->remove(file.name);
+      co_await fetch_version(std::move(copy), present.name);
     } else {
-      const std::string kept = co_await make_place(present.name);
-      const std::string place = is_undecided ? co_await place_beside(present.name) : kept;
+      const std::string kept = is_undecided && !kept_.is_inside() ? "" : co_await kept_.make_place(present.name);
+      const std::string beside = is_undecided ? co_await place_beside(present.name) : "";
+      const std::string place = is_undecided ? source_.path(beside) : kept;
       const bool is_atomic = !is_undecided && !copy.is_database && present.main().is_plain_file();
       co_await displace(present, std::move(copy), place, is_atomic);
-      if (is_undecided) co_await into_->make_link(link_to(place, kept), false);
+      if (is_undecided && !kept.empty()) co_await link_to(beside, std::string(transfer::below(options_.source, kept)));
       said += fmt::format("{}{} {} is now {}", said.empty() ? "" : "; ", path,
-                          is_undecided ? "may have later writes than its copy, so that version" : "as it was",
-                          source_.path(place));
+                          is_undecided ? "may have later writes than its copy, so that version" : "as it was", place);
     }
     if (!said.empty()) options_.warn(said);
     if (present.main().is_plain_file()) co_await policy.apply(source_.filesystem(), path);
   }
 
-  static Entry link_to(std::string target, const std::string& name) {
+  // The link only points to the version, so a quota may refuse it.
+  Task<> link_to(std::string target, std::string name) {
     for (std::string above = parent_name(name); !above.empty(); above = parent_name(above)) target.insert(0, "../");
-    return {{.name = name, .type = FileType::link, .target = std::move(target)}};
+    const Entry link{{.name = std::move(name), .type = FileType::link, .target = std::move(target)}};
+    Result<> made = co_await into_->make_link(link, false).outcome();
+    if (made || made.error().code != Code::quota_exceeded) co_await std::move(made);
   }
 
   // The journals reach their place before the main file, and the name is missing while they change. So an interrupted
   // fetch leaves no mixture, and is repeated. With `is_atomic`, the name always shows one of the two versions.
   Task<> displace(FileVersion present, FileVersion copy, std::string place, bool is_atomic) {
-    CHECK(place != present.name && (!is_atomic || present.files.size() == 1), "a displaced version stays whole");
+    CHECK(place != source_.path(present.name) && (!is_atomic || present.files.size() == 1),
+          "a displaced version stays whole");
     for (const Entry& file : present.files | std::views::reverse) {
-      const std::string to = place + present.suffix_of(file);
+      const std::string from = source_.path(file.name), to = place + present.suffix_of(file);
       if (MUTANT("fetch_drops_journals") && file.name != present.name) continue;
-      co_await (file.name == present.name && !is_atomic ? into_->rename(file.name, to) : into_->link(file.name, to));
+      co_await (file.name == present.name && !is_atomic ? cluster_->rename(from, to) : cluster_->link(from, to));
     }
     for (const Entry& file : present.files | std::views::drop(present.has_main() ? 1 : 0))
       co_await into_->discard(file.name);
     Result<> fetched = co_await fetch_version(copy, present.name).outcome();
     if (fetched || client::is_temporary(fetched.error().code)) co_return co_await std::move(fetched);
     if (const std::optional<Entry> now = co_await source_.find(present.name)) {
-      if (is_atomic && now->inode == present.main().inode) co_await into_->discard(place);
+      if (is_atomic && now->inode == present.main().inode) co_await cluster_->discard(place);
     } else {
       for (const Entry& file : copy.files | std::views::drop(1)) co_await into_->discard(file.name);
       for (const Entry& file : present.files | std::views::reverse)
-        co_await into_->rename(place + present.suffix_of(file), file.name);
-      options_.warn(fmt::format("{} has its old name again", source_.path(place)));
+        co_await cluster_->rename(place + present.suffix_of(file), source_.path(file.name));
+      options_.warn(fmt::format("{} has its old name again", place));
     }
     co_await std::move(fetched);
   }
@@ -464,7 +560,7 @@ class FetchBack {
 
   const Options& options_;
   ClusterTree source_;
-  const std::unique_ptr<Target> into_;
+  const std::unique_ptr<Target> into_, cluster_;  // the latter takes whole paths
   Target& from_;
   Totals& totals_;
   transfer::RestoreCheck restore_check_;
@@ -472,7 +568,8 @@ class FetchBack {
   SourceHistory history_{source_};
   VersionChoice choice_{source_, *into_, from_, history_};
   bool includes_open_ = false;
-  int number_ = 1;                              // of this fetch in kFetchKeptName
+  KeptDirectory kept_{options_, source_.filesystem(), *cluster_};
+  Semaphore running_{transfer::kInFlight};
   std::vector<bus::ListGroups::Group> groups_;  // of which it has not warned yet
   transfer::SizeLimits limits_{source_.filesystem()};
   std::map<std::string, std::vector<Limited>> limited_;  // by the directory that has the limit
