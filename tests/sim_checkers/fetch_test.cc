@@ -63,6 +63,14 @@ struct FetchTest : ClusterTest {
     mirror::Mirror mirror(*filesystem, *into, random, options(disk));
     run(mirror.run());
   }
+  void copy_a_week_later(const std::string& disk) {
+    const auto into = target(disk);
+    mirror::MarkerFile file(*into);
+    run(file.load());
+    file.marker.verified_ms -= to_ms(8 * 24h);
+    run(file.save());
+    copy_to(disk);
+  }
   // Returns the number of entries that have failed.
   std::uint64_t fetch(const std::string& disk) {
     mirror::Totals totals;
@@ -103,14 +111,20 @@ TEST_F(FetchTest, AMirrorFindsAPackedFileWhoseEventItHasMissed) {
   EXPECT_EQ(on_disk("usb/ordered"), "new");
 
   ASSERT_EQ(::removexattr((disks + "/usb/ordered").c_str(), kOrder), 0);
-  const auto usb = target("usb");
-  mirror::MarkerFile file(*usb);
-  run(file.load());
-  file.marker.verified_ms -= to_ms(8 * 24h);
-  run(file.save());
-  copy_to("usb");
+  copy_a_week_later("usb");
   EXPECT_EQ(on_disk("usb/unordered"), "new");
-  EXPECT_GT(::getxattr((disks + "/usb/ordered").c_str(), kOrder, nullptr, 0), 0) << "an equal copy is read only once";
+  EXPECT_GT(::getxattr((disks + "/usb/ordered").c_str(), kOrder, nullptr, 0), 0) << "an equal copy gets the order";
+}
+
+TEST_F(FetchTest, AMirrorFindsAPackedReplacementWithTheSameOrder) {
+  const bus::Attributes same{.mtime_ms = 1000, .written_ms = 5000};
+  run(filesystem->store_small(
+      {{"/d/file", Bytes::of("old"), {true, same}}, {"/next", Bytes::of("new"), {true, same}}}));
+  copy_to("usb");
+  run(filesystem->rename("/next", "/d/file", true));
+  run(filesystem->remove_cursor(mirror::cursor_name("usb")));
+  copy_a_week_later("usb");
+  EXPECT_EQ(on_disk("usb/file"), "new");
 }
 
 TEST_F(FetchTest, TheScanAfterARestoreLeavesANewerPackedCopy) {

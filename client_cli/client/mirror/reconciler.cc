@@ -176,11 +176,8 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
 }
 
 Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work work, bool listed) {
-  // No server hashes a packed file, so verifying it costs as much as copying it. Its recorded order saves that. After a
-  // restore, a copy that differs is left to the fetch.
-  const bool has_same_order = there && there->written_ms != 0 && there->written_ms == source.written_ms;
-  if (work.doubt == Doubt::routine && source.packed && (has_same_order || context_.marker_file.marker.restored))
-    work.doubt = Doubt::none;
+  // After a restore, a packed file has its old bytes, so a copy that differs is left to the fetch.
+  if (work.doubt == Doubt::routine && source.packed && context_.marker_file.marker.restored) work.doubt = Doubt::none;
   // The master's size lacks the latest writes. A mirror that ends cannot wait for their event.
   if (there && !source.packed && !context_.continuous()) {
     const Result<bus::FileInfo> now =
