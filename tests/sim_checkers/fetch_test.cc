@@ -224,7 +224,20 @@ TEST_F(FetchTest, MirrorsWithoutOrdersAreRankedByPosition) {
   }
   restore();
   for (const char* disk : {"older", "newer", "older"}) EXPECT_EQ(fetch(disk), 0U) << said;
-  EXPECT_EQ(text("file") + kept("1/file") + kept("2/file"), "neweroldermissing");
+  EXPECT_EQ(text("file") + text("file.restored-1"), "newerolder") << "the mtimes contradict the positions";
+  EXPECT_TRUE(said.contains("newer by mtime, so compare the two")) << said;
+}
+
+TEST_F(FetchTest, AnOrderIsNotComparedWithTheMtimeOfAFetchedFile) {
+  back_up();
+  store("file", "older", 1000);
+  copy_to("older");
+  store("file", "newer", 2000);
+  copy_to("newer");
+  ASSERT_EQ(::removexattr((disks + "/newer/file").c_str(), kOrder), 0);  // as 0.6.0 has copied it
+  restore();
+  for (const char* disk : {"newer", "older"}) EXPECT_EQ(fetch(disk), 0U) << said;
+  EXPECT_EQ(text("file") + kept("1/file"), "newerolder") << said;
 }
 
 TEST_F(FetchTest, OnlyAModeFromAnEarlierFetchIsReplaced) {

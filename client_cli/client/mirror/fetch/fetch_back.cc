@@ -140,7 +140,7 @@ class FetchBack {
     cluster_->require_epoch(restore_check_.epoch());
     co_await into_->prepare();
     co_await into_->make_directory({kPartsName});
-    co_await history_.begin(from_, *into_);
+    co_await history_.begin(from_);
     if (history_.standing(Origin::backup) == Standing::ahead) co_await name_moved_files();
     co_await find_groups();
     includes_open_ = history_.restored_ms() != 0 && co_await from_.find(kOpenName);
@@ -521,6 +521,7 @@ class FetchBack {
       copy.name = std::move(name);
       co_return co_await into_->make_link(std::move(copy), true);
     }
+    if (copy.written_ms == 0 && !copy.log && !is_reserved(name)) co_await history_.note_missing_order();
     copy.attributes.written_ms = history_.order().as_fetched(order_of(copy));
     const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
     if (!is_reserved(name)) warn_of_groups(name);
@@ -565,7 +566,7 @@ class FetchBack {
   Totals& totals_;
   transfer::RestoreCheck restore_check_;
   bus::Attributes of_mirror_;  // of its marker
-  SourceHistory history_{source_};
+  SourceHistory history_{source_, *into_};
   VersionChoice choice_{source_, *into_, from_, history_};
   bool includes_open_ = false;
   KeptDirectory kept_{options_, source_.filesystem(), *cluster_};

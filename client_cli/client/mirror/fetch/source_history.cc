@@ -8,7 +8,7 @@
 
 namespace gfs::mirror {
 
-Task<> SourceHistory::begin(Target& mirror, Target& into) {
+Task<> SourceHistory::begin(Target& mirror) {
   MarkerFile file(mirror);
   const Result<bool> loaded = co_await file.load().outcome();
   if (!loaded && loaded.error().code != Code::refused) co_await fail(loaded.error());
@@ -27,9 +27,20 @@ Task<> SourceHistory::begin(Target& mirror, Target& into) {
   if (WallMs of_restore = 0; !(in >> of_restore) || of_restore != log.restored_ms) in.str("");
   const bus::EventPosition done = next_position(), read = next_position();
   to_fetched_ = compare_with(done, read);
-  co_await into.set_xattr("", kFetchesKey,
-                          fmt::format("{} {} {}", log.restored_ms, std::max(done, marker_.done).text(),
-                                      std::max(read, marker_.read).text()));
+  lacks_orders_ = in.str().ends_with(" unordered");
+  positions_ = fmt::format("{} {} {}", log.restored_ms, std::max(done, marker_.done).text(),
+                           std::max(read, marker_.read).text());
+  co_await into_.set_xattr("", kFetchesKey, positions_ + (lacks_orders_ ? " unordered" : ""));
+}
+
+Task<> SourceHistory::note_missing_order() {
+  if (restored_ms() != 0 && !lacks_orders_) co_await into_.set_xattr("", kFetchesKey, positions_ + " unordered");
+  lacks_orders_ = true;
+}
+
+bool SourceHistory::has_order(const Entry& present) const {
+  const WallMs substitute = order().as_fetched(std::max<WallMs>(present.attributes.mtime_ms, 1));
+  return present.written_ms != 0 && !(lacks_orders_ && present.written_ms == substitute);
 }
 
 Task<Origin> SourceHistory::origin_of(Entry present) {

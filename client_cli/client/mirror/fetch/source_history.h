@@ -24,10 +24,15 @@ enum class Standing : std::uint8_t { unknown, behind, ahead };
 
 class SourceHistory {
  public:
-  explicit SourceHistory(transfer::ClusterTree& source) : source_(source) {}
+  // `into` writes to the source.
+  SourceHistory(transfer::ClusterTree& source, Target& into) : source_(source), into_(into) {}
 
-  // Also records the mirror's position in `into`, which writes to the source.
-  Task<> begin(Target& mirror, Target& into);
+  // Also records the mirror's position in the source.
+  Task<> begin(Target& mirror);
+  // Records that a file is fetched without an order, and gets its mtime as one.
+  Task<> note_missing_order();
+  // Whether the order of a file is that of a write.
+  bool has_order(const Entry& present) const;
 
   Task<Origin> origin_of(Entry present);
   Task<Origin> last_change(Entry present);  // by its ctime
@@ -43,7 +48,10 @@ class SourceHistory {
   Task<> read_events();
 
   transfer::ClusterTree& source_;
+  Target& into_;
   Marker marker_;
+  std::string positions_;      // as kFetchesKey has them
+  bool lacks_orders_ = false;  // some fetched files do
   bus::ListCursors::Reply log_;
   Standing to_backup_ = Standing::unknown, to_fetched_ = Standing::unknown;
   std::set<std::string> moved_;    // the paths to which something was moved or copied after the restore

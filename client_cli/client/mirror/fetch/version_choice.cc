@@ -56,11 +56,11 @@ Task<Verdict> VersionChoice::decide(FileVersion copy, FileVersion present) {
   co_return verdict;
 }
 
-// A file in a pack is small enough to compare. In a cluster, the copy of an older mirror has an order of its own.
+// A file in a pack is small enough to compare.
 bool VersionChoice::looks_unchanged(const Entry& copy, const Entry& present) const {
   if (present.packed && history_.standing(Origin::backup) == Standing::ahead) return false;
   return transfer::same_content(copy, present) &&
-         (from_.has_chunks() || copy.written_ms == 0 || copy.written_ms == present.written_ms);
+         (copy.log || copy.written_ms == 0 || copy.written_ms == present.written_ms);
 }
 
 Task<Verdict> VersionChoice::choose(FileVersion copy, FileVersion present, Origin origin, Overlap overlap) {
@@ -84,6 +84,13 @@ Task<Verdict> VersionChoice::choose(FileVersion copy, FileVersion present, Origi
   // The position that another mirror has recorded can lag behind its copies.
   const bool has_position =
       origin != Origin::fetch || !(ranked.has_order || copy.is_database) || MUTANT("second_fetch_trusts_position");
+  // Without orders, nothing shows whether the position or the mtime is misleading.
+  const bool is_unordered =
+      origin == Origin::fetch && !ranked.has_order && !copy.is_database && copy.main().is_plain_file();
+  if (is_unordered && standing == Standing::behind && mtime > 0)
+    co_return Verdict{Winner::source, "that is older by log position, but newer by mtime, so compare the two"};
+  if (is_unordered && standing == Standing::ahead && mtime < 0)
+    co_return Verdict{Winner::undecided, "its copy is newer by log position, but older by mtime"};
   if (has_position && standing == Standing::behind) co_return kBehind;
   if (has_position && standing == Standing::ahead) {
     // A disk has no checksums. The size of an open file can change before its order does.
@@ -111,7 +118,7 @@ Task<VersionChoice::Rank> VersionChoice::rank(FileVersion copy, FileVersion pres
   const Entry &theirs = copy.main(), &ours = present.main();
   const WallMs order = history_.order().as_fetched(theirs.written_ms);
   // Orders that both had to be moved before the restore say nothing.
-  const bool has_order = theirs.is_plain_file() && !theirs.log && theirs.written_ms != 0 && ours.written_ms != 0 &&
+  const bool has_order = theirs.is_plain_file() && !theirs.log && theirs.written_ms != 0 && history_.has_order(ours) &&
                          origin != Origin::lost_log && history_.is_same_cluster() &&
                          (order == theirs.written_ms || order != ours.written_ms);
   std::strong_ordering of_main = has_order ? order <=> ours.written_ms : std::strong_ordering::equal;
