@@ -124,7 +124,7 @@ typedef enum gfs_flag {
   GFS_NO_FOLLOW = 1,  /* act on a symbolic link itself */
   GFS_NO_REPLACE = 2, /* fail with GFS_ALREADY_EXISTS instead of replacing a file */
   GFS_PARENTS = 4,    /* create missing parent directories */
-  GFS_UPDATE = 8,     /* copy only the entries whose type, size or modification time differs */
+  GFS_UPDATE = 8,     /* copy only the entries whose type, size, modification time or last write differs */
   GFS_DELETE = 16,    /* with GFS_UPDATE: finally remove the entries that the source lacks, unless it has no files */
   GFS_TO_END = 32,    /* end the stream after the existing records or events, instead of waiting for more */
   GFS_WAIT_FOR_FILE = 64,    /* if the file does not exist yet, let gfs_next() wait for it */

@@ -279,6 +279,16 @@ class Calls(unittest.TestCase):
         client.put_many([(self.path, bytes(2 << 20)), (self.path, b"last")])
         self.assertEqual(client.read(self.path), b"last")
 
+    def test_an_update_finds_a_write_that_kept_the_size_and_time(self):
+        local = work / "updated"
+        for data in (b"old", b"new"):
+            client.put(self.path, data)
+            client.utime(self.path, 1000)
+            for copied in (1, 0):
+                self.assertEqual(client.download(self.path, local, update=True).files, copied)
+                self.assertEqual(client.copy(self.path, self.path + ".copy", update=True).files, copied)
+            self.assertEqual((local.read_bytes(), client.read(self.path + ".copy")), (data, data))
+
     def test_snapshots_policies_and_status(self):
         client.set_policy(self.folder, replicas=2, trash=90, quota_files=10, ack="primary")
         client.set_policy(self.folder, ack=None)

@@ -43,7 +43,8 @@ Task<Moved> Route::send(Filesystem& filesystem, ProgressSink& progress, Step ste
   NewFile::Settings to{.name = step.to,
                        .replace = to_disk() ? step.exists : settings_.replace,
                        .replicas = settings_.kind == upload ? settings_.replicas : step.node.replicas,
-                       .through_link = step.node.name.empty()};
+                       .through_link = step.node.name.empty(),
+                       .order = is_update_ ? step.node.written_ms : 0};
   if (settings_.kind == upload)
     co_return co_await copy_local(step.from, to.through_link, target(filesystem), to, progress);
   if (!to_disk() &&
@@ -60,6 +61,14 @@ Task<Moved> Route::send(Filesystem& filesystem, ProgressSink& progress, Step ste
   progress.add(packed->bytes.size());
   co_return Moved{.bytes = packed->bytes.size(),
                   .warning = std::string(packed->info.incomplete ? client::VersionWatch::kWasWritten : "")};
+}
+
+// A local source has no order. A copy in the cluster has an order of its own, from the same clock as its source's.
+bool Route::is_outdated(const Step& step, const Node& there) const {
+  if (step.node.written_ms == 0) return false;
+  if (!to_disk()) return step.node.written_ms > there.written_ms;
+  const std::int64_t recorded = stored_order(step.to);
+  return recorded != 0 && recorded != step.node.written_ms;
 }
 
 Result<Alias> Route::find_alias(const Step& step) {

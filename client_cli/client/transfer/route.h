@@ -20,7 +20,9 @@ class Route {
   };
   using enum Settings::Kind;
 
-  Route(Host& host, Settings settings) : host_(host), settings_(std::move(settings)) {}
+  // The downloads of an update record their orders for the next update.
+  Route(Host& host, Settings settings, bool is_update)
+      : host_(host), settings_(std::move(settings)), is_update_(is_update) {}
 
   const Settings& settings() const { return settings_; }
   bool to_disk() const { return settings_.kind == download; }
@@ -33,6 +35,7 @@ class Route {
   Task<Moved> send(Filesystem& filesystem, ProgressSink& progress, Step step);
   // See TreePlanner::Hooks.
   Result<Alias> find_alias(const Step& step);
+  bool is_outdated(const Step& step, const Node& there) const;
 
  private:
   // Small files that are read together, when the first of them is needed.
@@ -47,6 +50,7 @@ class Route {
 
   Host& host_;
   const Settings settings_;
+  const bool is_update_;
   const std::shared_ptr<DiskTree> disk_ = std::make_shared<DiskTree>(settings_.stop);
   std::unique_ptr<Target> target_;
   std::map<std::string, std::shared_ptr<Group>> groups_;  // by the paths that are not downloaded yet

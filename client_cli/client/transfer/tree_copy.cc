@@ -27,12 +27,13 @@ constexpr std::array<std::pair<Action, std::string_view>, 7> kShown{{{Action::ch
 
 TreeCopy::TreeCopy(Host& host, Route::Settings route, CopyOptions options)
     : host_(host),
-      route_(host, std::move(route)),
+      route_(host, std::move(route), options.choice.update),
       options_(std::move(options)),
       planner_(options_.choice, options_.sources_overlap,
                {.emit = [this](Step step) { return take(std::move(step)); },
                 .refuse = [this](Error error) { refuse(route_.to_disk() ? on_this_machine(std::move(error)) : error); },
-                .find_alias = std::bind_front(&Route::find_alias, &route_)}),
+                .find_alias = std::bind_front(&Route::find_alias, &route_),
+                .is_outdated = std::bind_front(&Route::is_outdated, &route_)}),
       runner_(host, options_.verb, options_.label, route_) {}
 
 void TreeCopy::add(TreeCursor& source, TreeCursor& target, std::function<void()> created) {

@@ -24,6 +24,7 @@ struct Node {
   std::string_view special;      // "a fifo", for an entry that is not a plain file, directory or link
   InodeId inode;                 // only in the cluster
   std::int64_t rounding_ms = 0;  // the mtime may have been rounded down by this much
+  std::int64_t written_ms = 0;   // the order, as in bus::FileInfo
 
   bool is_directory() const { return type == bus::FileType::directory; }
   bool has_mtime(std::int64_t ms) const { return ms >= attributes.mtime_ms && ms <= attributes.mtime_ms + rounding_ms; }

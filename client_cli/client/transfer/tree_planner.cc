@@ -110,7 +110,7 @@ Result<> TreePlanner::compare(TreeCursor& source, TreeCursor& target, Step step,
     done = emit(Action::skip_special, std::move(step));
   } else if (!there.special.empty()) {
     hooks_.refuse(fail(Code::refused, "{} is {}", step.to, there.special).error());
-  } else if (choice_.update && same_content(step.node, there)) {
+  } else if (choice_.update && same_content(step.node, there) && !hooks_.is_outdated(step, there)) {
     ++source_files_;
     ++unchanged_;
     if (sources_overlap_) taken_.insert(step.to);

@@ -37,6 +37,8 @@ class TreePlanner {
     std::function<void(Error)> refuse;   // reports an entry that is not copied
     // Called for an entry that the target does not list. Empty if the target is known to be case-sensitive.
     std::function<Result<Alias>(const Step&)> find_alias;
+    // Whether the orders show that the source has changed since this copy with its size and time was made.
+    std::function<bool(const Step&, const Node& there)> is_outdated = [](const Step&, const Node&) { return false; };
   };
   // `sources_overlap`: two sources may have an entry with the same target. The second one is then refused.
   TreePlanner(Choice choice, bool sources_overlap, Hooks hooks)

@@ -23,7 +23,6 @@ using transfer::local_error;
 constexpr std::uint64_t kMarkerReserve = 256 << 10;  // bytes that no copy may use
 constexpr std::uint64_t kFreeShare = 20;             // the trash leaves one part in so many of the disk free
 constexpr Duration kExpireEvery = 1min;
-const std::string kStoredOrderKey = "user.mirror." + kOrderKey;
 constexpr WallMs kFatEpoch = 315'619'200'000, kFatTick = 2000;  // the former is in 1980
 
 std::string mark_of(const std::string& path) {
@@ -95,11 +94,8 @@ Result<std::string> MirrorDisk::path(const std::string& name) const {
 Entry MirrorDisk::describe(std::string name, transfer::Node node, const std::string& path) const {
   Entry entry = DiskTree::describe(std::move(name), std::move(node), path);
   ssize_t keys = entry.type == FileType::link ? 0 : ::llistxattr(path.c_str(), nullptr, 0);
-  if (std::array<char, 24> text{};
-      keys > 0 && ::lgetxattr(path.c_str(), kStoredOrderKey.c_str(), text.data(), text.size() - 1) > 0) {
-    entry.written_ms = std::strtoll(text.data(), nullptr, 10);
-    keys -= std::ssize(kStoredOrderKey) + 1;
-  }
+  if (keys > 0) entry.written_ms = transfer::stored_order(path);
+  if (entry.written_ms != 0) keys -= std::ssize(transfer::kStoredOrderKey) + 1;
   entry.has_xattrs = keys > 0;
   entry.incomplete = entry.is_plain_file() && (entry.attributes.mode & S_ISVTX) != 0;
   if (entry.incomplete) entry.attributes.mode &= ~std::int64_t{S_ISVTX};
@@ -172,26 +168,14 @@ Result<transfer::Xattrs> MirrorDisk::xattrs(const std::string& name) const {
   return all;
 }
 
-// If this fails, the mtime serves as the order.
-void MirrorDisk::store_order(const std::string& name, WallMs written_ms) {
-  (void)set_xattr(name, kOrderKey, written_ms != 0 ? std::optional(std::to_string(written_ms)) : std::nullopt);
-}
-
 Result<std::vector<Result<>>> MirrorDisk::store(const std::vector<Filesystem::SmallFile>& files, Clocks now) {
   std::set<std::string> names;
   const auto collides = [&names](const auto& file) { return !names.insert(transfer::folded(file.path)).second; };
-  if (ignores_case_ && std::ranges::any_of(files, collides)) {
-    std::vector<Result<>> results(files.size());
-    std::ranges::transform(files, results.begin(),
-                           [&](const auto& file) { return DiskTree::store({file}, now)->front(); });
-    return results;
-  }
-  Result<std::vector<Result<>>> stored = DiskTree::store(files, now);
-  for (std::size_t i = 0; stored && i < files.size(); ++i) {
-    const auto& [name, bytes, finish] = files[i];
-    if ((*stored)[i] && finish.attributes.written_ms != 0) store_order(name, finish.attributes.written_ms);
-  }
-  return stored;
+  if (!ignores_case_ || std::ranges::none_of(files, collides)) return DiskTree::store(files, now);
+  std::vector<Result<>> results(files.size());
+  std::ranges::transform(files, results.begin(),
+                         [&](const auto& file) { return DiskTree::store({file}, now)->front(); });
+  return results;
 }
 
 Result<> MirrorDisk::set_attributes(const Entry& entry) {
@@ -199,8 +183,9 @@ Result<> MirrorDisk::set_attributes(const Entry& entry) {
   if (!there) return fail(std::move(there));
   if (!*there) return fail(local_error(join(top_, entry.name), ENOENT));
   Entry wanted = **there;
-  if (wanted.is_plain_file() && wanted.written_ms != entry.attributes.written_ms)
-    store_order(entry.name, entry.attributes.written_ms);
+  // If this fails, the mtime serves as the order.
+  if (const WallMs order = entry.attributes.written_ms; wanted.is_plain_file() && wanted.written_ms != order)
+    (void)set_xattr(entry.name, kOrderKey, order != 0 ? std::optional(std::to_string(order)) : std::nullopt);
   wanted.attributes = entry.attributes;
   if (wanted.incomplete && wanted.attributes.mode != bus::Attributes::kKeep) wanted.attributes.mode |= S_ISVTX;
   return DiskTree::set_attributes(wanted);

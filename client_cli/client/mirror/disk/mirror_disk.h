@@ -49,7 +49,6 @@ class MirrorDisk : public transfer::DiskTree {
   bool purge_oldest() override { return trash_.purge_oldest(0).has_value(); }
   bool lacks_modes() const { return ignores_case_ || ignores_chmod_; }
   Result<> sync_names() const;
-  void store_order(const std::string& name, WallMs written_ms);
   std::optional<DirectoryId> id_of_top() const;
 
   const std::string top_;

@@ -1,8 +1,10 @@
 #include "client_cli/client/transfer/local/local_attributes.h"
 
 #include <fcntl.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 
 namespace gfs::transfer {
@@ -79,6 +81,17 @@ Attributes attributes_here(Attributes attributes, bus::FileType type) {
   const bool program = type == bus::FileType::file && attributes.mode != Attributes::kKeep;
   if (program) attributes.mode &= ~kSetIds;
   return attributes;
+}
+
+std::int64_t stored_order(const std::string& path) {
+  std::array<char, 24> text{};
+  (void)::getxattr(path.c_str(), kStoredOrderKey.c_str(), text.data(), text.size() - 1);
+  return std::strtoll(text.data(), nullptr, 10);
+}
+
+void store_order(int descriptor, std::int64_t order) {
+  const std::string text = std::to_string(order);
+  if (order != 0) (void)::fsetxattr(descriptor, kStoredOrderKey.c_str(), text.data(), text.size(), 0);
 }
 
 int set_attributes(int descriptor, const Attributes& attributes) {

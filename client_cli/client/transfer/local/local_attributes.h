@@ -16,6 +16,13 @@ bus::Attributes attributes_of(const bus::FileInfo& info);
 // Keeps only the attributes that this process may set locally. A file whose owner is not kept loses its set-id bits.
 bus::Attributes attributes_here(bus::Attributes attributes, bus::FileType type);
 
+// The extended attribute in which a copy records the order of its source (bus::FileInfo::written_ms).
+inline const std::string kStoredOrderKey = "user.mirror.gfs.written";
+// Returns 0 if the file has none.
+std::int64_t stored_order(const std::string& path);
+// A file system without extended attributes records nothing.
+void store_order(int descriptor, std::int64_t order);
+
 // Both overloads set the given attributes, with the time last, and return 0 or the errno.
 int set_attributes(int descriptor, const bus::Attributes& attributes);
 // Does not follow a link.

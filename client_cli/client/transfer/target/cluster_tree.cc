@@ -41,7 +41,8 @@ Entry entry_of(std::string name, const bus::FileInfo& info) {
             info.replicas,
             client::special_text(info.special),
             info.inode};
-  return {std::move(node), info.begin, info.appends, info.packed, info.incomplete, info.xattrs, info.written_ms};
+  node.written_ms = info.written_ms;
+  return {std::move(node), info.begin, info.appends, info.packed, info.incomplete, info.xattrs};
 }
 
 Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std::string path) {

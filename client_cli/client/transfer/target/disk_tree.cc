@@ -184,6 +184,7 @@ Result<std::shared_ptr<NewLocalFile>> DiskTree::create(const NewFile::Settings& 
   });
   if (!file) return fail(std::move(file));
   file->expect(settings.size);
+  store_order(file->descriptor(), settings.order);
   return std::make_shared<NewLocalFile>(std::move(*file));
 }
 
@@ -197,9 +198,11 @@ Result<std::vector<Result<>>> DiskTree::store(const std::vector<Filesystem::Smal
   std::vector<Result<>> results;
   results.reserve(files.size());
   for (const Filesystem::SmallFile& file : files) {
+    NewFile::Settings settings{file.path, true, file.how.attributes};
+    settings.order = file.how.attributes.written_ms;
     // The target's own files may use its last free space.
     results.push_back(with_room(file.path, is_own(file.path) ? 0 : file.bytes.size(), [&](const std::string&) {
-      return if_ok(create({file.path, true, file.how.attributes}), [&](const std::shared_ptr<NewLocalFile>& local) {
+      return if_ok(create(settings), [&](const std::shared_ptr<NewLocalFile>& local) {
         return if_ok(local->write(file.bytes.view()), [&] { return finish(local); });
       });
     }));

@@ -29,7 +29,6 @@ struct Entry : Node {
   bool packed = false;      // the file has not been written to since it was stored
   bool incomplete = false;  // its writer has not closed it; in a mirror, it is the copy of such a file
   bool has_xattrs = false;
-  std::int64_t written_ms = 0;  // as in bus::FileInfo
 
   bool is_plain_file() const { return type == FileType::file && special.empty(); }
 };
@@ -57,6 +56,7 @@ class NewFile {
     bus::FileInfo original = {};  // in a cluster: a file of it whose extended attributes are copied
     std::uint64_t size = 0;       // on a disk: as far as it is known
     bool through_link = false;    // on a disk: replaces the target of a link, instead of the link
+    std::int64_t order = 0;       // on a disk: is recorded with the file
   };
 
   virtual ~NewFile() = default;
