@@ -8,10 +8,9 @@
 #include "client_cli/c/library_host.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/special_files.h"
+#include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/restore_check.h"
-#include "client_cli/client/transfer/small_files.h"
-#include "client_cli/client/transfer/target/cluster_target.h"
+#include "client_cli/client/transfer/target/target.h"
 #include "client_cli/client/transfer/transfer.h"
 #include "client_cli/client/whole/upload.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/runtime/sim_executor.h"
 #include "client_cli/client/mirror/state/backlog.h"
-#include "client_cli/client/transfer/comparison.h"
+#include "client_cli/client/transfer/tree_cursor.h"
 
 namespace gfs::mirror {
 namespace {

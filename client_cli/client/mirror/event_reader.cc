@@ -70,7 +70,7 @@ void EventReader::note(const bus::Event& event, bus::EventPosition since) {
 
 std::optional<std::string> EventReader::name_of(const std::string& path) const {
   const std::string& top = context_.options.source;
-  if (top == "/" ? path.size() < 2 : !transfer::is_below(path, top)) return std::nullopt;
+  if (!transfer::is_below(path, top)) return std::nullopt;
   const std::string_view name = transfer::below(top, path);
   if (is_reserved(name) || !transfer::stays_below(name)) return std::nullopt;
   return std::string(name);

@@ -50,38 +50,29 @@ Task<> Mirror::attempt() {
   state_ = {};
   pairing.load_removals(totals_.turnover);
   options_.started();
-  if (options_.once || options_.every > Duration::zero()) {
-    Result<> copied = co_await copy_once(pairing, *start).outcome();
-    if (!copied) co_await pairing.note_failure(copied.error());
-    if (options_.every > Duration::zero()) (void)co_await remove_snapshot().outcome();
-    co_return co_await std::move(copied);
-  }
-  (void)co_await remove_snapshot().outcome();
-  Run run(options_, pairing, target_, totals_, options_.source);
-  Result<> ended = co_await run.follow(*start).outcome();
+  Result<> ended = co_await copy(pairing, *start).outcome();
   if (!ended) co_await pairing.note_failure(ended.error());
+  if (options_.every > Duration::zero()) (void)co_await source_.remove_snapshot(snapshot_).outcome();
   co_await std::move(ended);
 }
 
 // The events between `limit` and the moment of the snapshot are handled again by the next pass.
-Task<> Mirror::copy_once(Pairing& pairing, bus::EventPosition start) {
+Task<> Mirror::copy(Pairing& pairing, bus::EventPosition start) {
   const bus::EventPosition limit = co_await pairing.source().position();
   std::string top = options_.source;
   if (options_.every > Duration::zero()) {
-    co_await remove_snapshot();
-    top = (co_await source_.create_snapshot(options_.source, cursor_name(options_.name))).info.path;
+    co_await transfer::unless_absent(source_.remove_snapshot(snapshot_));
+    top = (co_await source_.create_snapshot(options_.source, snapshot_)).info.path;
+  } else if (!options_.once) {
+    (void)co_await source_.remove_snapshot(snapshot_).outcome();
   }
   Run run(options_, pairing, target_, totals_, std::move(top));
-  const Backlog::Summary left = co_await run.copy_once(start, limit);
+  const Backlog::Summary left = co_await run.copy(start, limit);
   totals_.failed = left.names - left.held;
   if (left.failing > 0) options_.warn(fmt::format("{} paths could not be copied: {}", left.failing, left.problem));
   const bool is_held = left.held > 0 || pairing.marker_file().marker.awaits_operator();
   if (is_held && options_.once) co_await fail(Code::refused, "{}", held_text(options_.name));
   if (is_held) options_.warn(held_text(options_.name));
-}
-
-Task<> Mirror::remove_snapshot() {
-  return transfer::unless_absent(source_.remove_snapshot(cursor_name(options_.name)));
 }
 
 }  // namespace gfs::mirror

@@ -32,13 +32,13 @@ class Mirror {
 
  private:
   Task<> attempt();
-  Task<> remove_snapshot();
-  Task<> copy_once(Pairing& pairing, bus::EventPosition start);
+  Task<> copy(Pairing& pairing, bus::EventPosition start);
 
   Filesystem& source_;
   Target& target_;
   Random& random_;
   const Options options_;
+  const std::string snapshot_ = cursor_name(options_.name);
   Totals totals_;
   Result<> state_ = fail(Code::unavailable, "the source and the target are being checked");
   ProcessMemory process_;

@@ -43,14 +43,14 @@ Task<> report_failed_start(const Options& options, Filesystem& source, std::stri
   report.warning = may_pass ? "" : "the mirror cannot start";
   report.why = std::move(why);
   report.reported_ms = source.executor().wall_now();
-  std::optional<bus::EventPosition> start;
   ClusterTree tree(source, options.source);
-  if (!cursor) start = co_await tree.position();
+  const std::optional<bus::EventPosition> start = cursor ? std::nullopt : std::optional(co_await tree.position());
   (void)co_await source.set_cursor(cursor_with(options, report, start));
 }
 
 Task<bus::EventPosition> Pairing::establish(Random& random) {
-  co_await read_cursor();
+  cursor_ = co_await find_cursor(filesystem_, options_.name);
+  if (cursor_) report_ = Report::parse(cursor_->note);
   co_await check_sides();
   const bus::EventPosition now = co_await source_.position();
   const bool has_marker = co_await marker_file_.load();
@@ -62,48 +62,49 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
     co_await refuse(fmt::format("{}; if this is intended, run `gfs-cli mirror allow {}` and start the mirror again",
                                 problem, options_.name));
 
-  Marker& marker = marker_file_.marker;
-  if (process_.target != marker.id) process_.number = 0;
-  if (process_.number != 0 && marker.process > process_.number) co_await stand_by();
-  const bool has_new_epoch = has_marker && (marker.source_epoch != now.epoch || marker.target_epoch != identity_.epoch);
+  if (process_.target != marker_.id) process_.number = 0;
+  if (process_.number != 0 && marker_.process > process_.number) co_await stand_by();
+  const bool has_new_epoch =
+      has_marker && (marker_.source_epoch != now.epoch || marker_.target_epoch != identity_.epoch);
   const bool adopted = !has_marker || !problem.empty();
   if (adopted) {
     co_await prepare_target();
     co_await keep_open_copies();
     report_.lag_ms = -1;
-    marker = {.id = hex(random.next()),
-              .cluster = source_.filesystem().cluster().text(),
-              .inode = inode_.value,
-              .source_epoch = now.epoch,
-              .target_epoch = identity_.epoch,
-              .verified_ms = source_.filesystem().executor().wall_now()};
+    marker_ = {.id = hex(random.next()),
+               .cluster = filesystem_.cluster().text(),
+               .inode = inode_.value,
+               .source_epoch = now.epoch,
+               .target_epoch = identity_.epoch,
+               .verified_ms = executor_.wall_now()};
   }
-  const bool restored = marker.source_epoch != now.epoch;
+  const bool restored = marker_.source_epoch != now.epoch;
   const bool continues =
-      cursor_ && report_.id == marker.id && !restored && cursor_->at.epoch == now.epoch && !cursor_->lapsed;
-  bool needs_scan = !continues || marker.target_epoch != identity_.epoch || (!marker.gapless && !target_.has_chunks());
+      cursor_ && report_.id == marker_.id && !restored && cursor_->at.epoch == now.epoch && !cursor_->lapsed;
+  bool needs_scan =
+      !continues || marker_.target_epoch != identity_.epoch || (!marker_.gapless && !target_.has_chunks());
   if (MUTANT("lapse_ignored") && cursor_ && cursor_->lapsed) needs_scan = false;
   if (cursor_ && cursor_->lapsed) PROBE("a mirror's cursor had lapsed");
-  if (restored) marker.hold(source_.filesystem().executor().wall_now());
-  marker.restored = marker.restored || restored;
+  if (restored) marker_.hold(executor_.wall_now());
+  marker_.restored = marker_.restored || restored;
   // A restored cursor may have a confirmation that the mirror had already acted on.
-  const bool releases = allowed && !restored && (marker.held || marker.emptied_ms != 0);
+  const bool releases = allowed && !restored && (marker_.held || marker_.emptied_ms != 0);
   if (releases) confirm(now);
   const bool lost_writes = process_.lost_writes || report_.lost_writes;
   needs_scan = needs_scan || lost_writes;
-  if (needs_scan) marker.scanned_ms = 0;
+  if (needs_scan) marker_.scanned_ms = 0;
   // A file that was overwritten in place after the backup has its new bytes with its old mtime.
-  if (has_new_epoch || lost_writes) marker.verified_ms = 0;
-  if (marker.verified_ms == 0) target_.distrust_cache();
-  marker.gapless = true;
-  marker.source_epoch = now.epoch;
-  marker.target_epoch = identity_.epoch;
-  if (process_.number == 0) process_.number = marker.process + 1;
-  process_.target = marker.id;
-  marker.name = options_.name;
-  const client::IdlePace pace = client::IdlePace::of(source_.filesystem().parts().context.settings);
-  marker.reports_ms = to_ms(pace.mirror_report + (options_.once ? Duration() : options_.every));
-  const bool takes_over = std::exchange(marker.process, process_.number) != process_.number;
+  if (has_new_epoch || lost_writes) marker_.verified_ms = 0;
+  if (marker_.verified_ms == 0) target_.distrust_cache();
+  marker_.gapless = true;
+  marker_.source_epoch = now.epoch;
+  marker_.target_epoch = identity_.epoch;
+  if (process_.number == 0) process_.number = marker_.process + 1;
+  process_.target = marker_.id;
+  marker_.name = options_.name;
+  const client::IdlePace pace = client::IdlePace::of(filesystem_.parts().context.settings);
+  marker_.reports_ms = to_ms(pace.mirror_report + (options_.once ? Duration() : options_.every));
+  const bool takes_over = std::exchange(marker_.process, process_.number) != process_.number;
   // The marker must demand the scan before the cursor skips any events.
   if (needs_scan || releases || takes_over) {
     Result<> saved = co_await marker_file_.save().outcome();
@@ -113,7 +114,7 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   }
   process_.lost_writes = report_.lost_writes = false;
 
-  report_.id = marker.id;
+  report_.id = marker_.id;
   report_.allowed_ms = cursor_ ? cursor_->allowed_ms : 0;
   const bus::EventPosition start = continues ? cursor_->at : now;
   Status status{.state = "copying", .done = start};
@@ -123,22 +124,19 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
 
 // The new marker makes the other process compare the tree, in which this one may have overwritten a newer version.
 Task<> Pairing::stand_by() {
-  marker_file_.marker.scanned_ms = marker_file_.marker.verified_ms = 0;
+  marker_.scanned_ms = marker_.verified_ms = 0;
   co_await marker_file_.save();
   const std::string news = fmt::format("another process has started to mirror to {}", options_.target);
   if (options_.once) co_await fail(Code::unavailable, "{}", news);
   options_.warn(news + "; waiting until that process stops");
-  Filesystem& source = source_.filesystem();
-  const Marker& other = marker_file_.marker;
-  const Duration silence = 2 * std::chrono::milliseconds(std::clamp<WallMs>(other.reports_ms, 1000, to_ms(24h)));
-  Executor& executor = source.executor();
+  const Duration silence = 2 * std::chrono::milliseconds(std::clamp<WallMs>(marker_.reports_ms, 1000, to_ms(24h)));
   WallMs seen = 0;
-  for (Instant heard = executor.now(); executor.now() < heard + silence;) {
-    co_await executor.sleep(silence / 4);
-    const auto cursor = co_await find_cursor(source, other.name).outcome();
+  for (Instant heard = executor_.now(); executor_.now() < heard + silence;) {
+    co_await executor_.sleep(silence / 4);
+    const auto cursor = co_await find_cursor(filesystem_, marker_.name).outcome();
     const Report report = cursor && *cursor ? Report::parse((*cursor)->note) : Report();
     if (!cursor || (std::exchange(seen, report.reported_ms) != report.reported_ms && report.state != "offline"))
-      heard = executor.now();
+      heard = executor_.now();
   }
   process_.number = 0;
   co_await fail(Code::conflict, "the other process has stopped");
@@ -152,30 +150,22 @@ Task<> Pairing::note_failure(Error error) {
 }
 
 void Pairing::load_removals(Turnover& turnover) {
-  const Executor& executor = source_.filesystem().executor();
-  const std::chrono::milliseconds age(executor.wall_now() -
-                                      std::clamp<WallMs>(report_.removed_ms, 0, executor.wall_now()));
-  if (age < Turnover::kPeriod && turnover.removals(executor.now()) == 0 && !marker_file_.marker.held)
-    turnover.note_removed(report_.removed, executor.now() - age);
+  const std::chrono::milliseconds age(executor_.wall_now() -
+                                      std::clamp<WallMs>(report_.removed_ms, 0, executor_.wall_now()));
+  if (age < Turnover::kPeriod && turnover.removals(executor_.now()) == 0 && !marker_.held)
+    turnover.note_removed(report_.removed, executor_.now() - age);
 }
 
 void Pairing::note_removals(Turnover& turnover) {
-  const Executor& executor = source_.filesystem().executor();
-  const auto [removed, age] = turnover.summary(executor.now());
+  const auto [removed, age] = turnover.summary(executor_.now());
   report_.removed = removed;
-  report_.removed_ms = executor.wall_now() - to_ms(age);
+  report_.removed_ms = executor_.wall_now() - to_ms(age);
 }
 
 void Pairing::confirm(bus::EventPosition position) {
-  Marker& marker = marker_file_.marker;
-  if (marker.held) marker.allowed = position;
-  marker.release();
-  marker.emptied_ms = 0;
-}
-
-Task<> Pairing::read_cursor() {
-  cursor_ = co_await find_cursor(source_.filesystem(), options_.name);
-  if (cursor_) report_ = Report::parse(cursor_->note);
+  if (marker_.held) marker_.allowed = position;
+  marker_.release();
+  marker_.emptied_ms = 0;
 }
 
 Task<> Pairing::check_sides() {
@@ -188,19 +178,15 @@ Task<> Pairing::check_sides() {
   target_.require_epoch(identity_.epoch);
   if (identity_.lacks_modes)
     options_.warn("the target keeps no modes or owners, because it began on a file system without them");
-  const Filesystem& filesystem = source_.filesystem();
-  if (identity_.cluster == filesystem.cluster()) co_await check_no_overlap(identity_.path);
-  if (identity_.chunk_size != 0 && identity_.chunk_size != filesystem.chunk_size()) {
+  if (identity_.cluster == filesystem_.cluster()) co_await check_no_overlap(identity_.path);
+  if (identity_.chunk_size != 0 && identity_.chunk_size != filesystem_.chunk_size()) {
     co_await fail(Code::invalid_argument, "the clusters have different chunk sizes ({} and {} bytes)",
-                  filesystem.chunk_size(), identity_.chunk_size);
+                  filesystem_.chunk_size(), identity_.chunk_size);
   }
 }
 
 Result<> Pairing::check_no_overlap(const std::string& target) const {
-  const auto contains = [](const std::string& outer, const std::string& inner) {
-    return outer == "/" || is_at_or_below(inner, outer);
-  };
-  if (!contains(options_.source, target) && !contains(target, options_.source)) return {};
+  if (!is_at_or_below(target, options_.source) && !is_at_or_below(options_.source, target)) return {};
   return fail(Code::invalid_argument, "the source {} and the target {} overlap", options_.source, target);
 }
 
@@ -220,19 +206,17 @@ Task<> Pairing::prepare_target() {
 
 Task<> Pairing::keep_open_copies() {
   if (!co_await target_.find(kOpenName)) co_return;
-  std::string directory;
-  for (WallMs second = source_.filesystem().executor().wall_now() / 1000;
-       directory.empty() || co_await target_.find(directory); ++second)
-    directory = fmt::format("{}/{}", kKeptName, second);
+  WallMs second = executor_.wall_now() / 1000;
+  while (co_await target_.find(fmt::format("{}/{}", kKeptName, second))) ++second;
+  const std::string directory = fmt::format("{}/{}", kKeptName, second);
   for (const std::string& name : {kKeptName, directory}) co_await target_.make_directory({name});
   co_await target_.rename(kOpenName, directory + "/" + kOpenName);
 }
 
 Task<std::string> Pairing::objection(bool has_marker) {
-  const Marker& marker = marker_file_.marker;
-  if (has_marker && (marker.cluster != source_.filesystem().cluster().text() || marker.inode != inode_.value))
+  if (has_marker && (marker_.cluster != filesystem_.cluster().text() || marker_.inode != inode_.value))
     co_return fmt::format("{} is the mirror of another source directory", options_.target);
-  if (!report_.id.empty() && report_.id != marker.id) {
+  if (!report_.id.empty() && report_.id != marker_.id) {
     if (report_.target != options_.target)
       co_return fmt::format("the mirror {} copies to {}, and a second mirror needs its own --name", options_.name,
                             report_.target);
@@ -272,9 +256,8 @@ Task<> Pairing::check_target() {
 Task<bool> Pairing::report(Status status) {
   const std::int64_t allowed_ms = co_await write_cursor(status);
   if (allowed_ms == report_.allowed_ms || status.state == "offline") co_return false;
-  Marker& marker = marker_file_.marker;
-  const bool releases = marker.held;
-  if (releases || marker.emptied_ms != 0) {
+  const bool releases = marker_.held;
+  if (releases || marker_.emptied_ms != 0) {
     confirm(co_await source_.position());
     co_await marker_file_.save();
   }
@@ -291,15 +274,15 @@ Task<std::int64_t> Pairing::write_cursor(Status status) {
   report_.warning = std::move(status.warning);
   report_.waiting = status.waiting;
   report_.missed = std::max(report_.missed, status.missed);
-  report_.reported_ms = source_.filesystem().executor().wall_now();
-  if (status.caught_up) report_.lag_ms = to_ms(source_.filesystem().executor().now() - status.has_until);
+  report_.reported_ms = executor_.wall_now();
+  if (status.caught_up) report_.lag_ms = to_ms(executor_.now() - status.has_until);
   bus::SetCursor ask = cursor_with(options_, report_, status.done);
   ask.caught_up = status.caught_up;
-  Result<bus::SetCursor::Reply> reply = co_await source_.filesystem().set_cursor(ask).outcome();
+  Result<bus::SetCursor::Reply> reply = co_await filesystem_.set_cursor(ask).outcome();
   // The events that old work came from have expired. The work is still in memory, and a restart would scan the tree.
   if (!reply && reply.error().code == Code::events_lapsed && cursor_written_) {
     ask.from = bus::ReadFrom::cursor;
-    reply = co_await source_.filesystem().set_cursor(ask).outcome();
+    reply = co_await filesystem_.set_cursor(ask).outcome();
   }
   if (!reply) co_await fail(std::move(reply));
   cursor_written_ = true;

@@ -8,11 +8,8 @@
 #include "base/random.h"
 #include "client_cli/client/mirror/options.h"
 #include "client_cli/client/mirror/state/marker.h"
-#include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {
-
-using transfer::ClusterTree;
 
 // Records in the cursor why a mirror cannot start, so that a mirror that has never worked is noticed too. Unless the
 // failure `may_pass`, it is a warning.
@@ -61,7 +58,6 @@ class Pairing {
  private:
   // Applies a `mirror allow` to the changes up to this position.
   void confirm(bus::EventPosition position);
-  Task<> read_cursor();
   Task<> check_sides();
   // Waits while a later process uses the target, and then fails with Code::conflict.
   Task<> stand_by();
@@ -77,9 +73,12 @@ class Pairing {
 
   const Options& options_;
   ClusterTree source_;
+  Filesystem& filesystem_ = source_.filesystem();
+  Executor& executor_ = filesystem_.executor();
   Target& target_;
   ProcessMemory& process_;
   MarkerFile marker_file_;
+  Marker& marker_ = marker_file_.marker;
   std::optional<bus::ListCursors::Cursor> cursor_;  // as establish() found it
   Report report_;
   bool cursor_written_ = false;

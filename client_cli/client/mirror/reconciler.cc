@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "client_cli/client/transfer/comparison.h"
-
 namespace gfs::mirror {
 
 namespace {
@@ -29,19 +27,15 @@ Task<> Reconciler::round() {
   // A name that looks removed may have been renamed.
   co_await renames_.apply();
   co_await removals_.flush();
-  const auto recall = [this](const std::string& name) { transfers_.recall(name); };
-  co_await copiers_.small.copy_batch(recall);
+  co_await copiers_.small.copy_batch(std::bind_front(&Transfers::recall, &transfers_));
   if (context_.backlog.is_idle()) (void)co_await copiers_.staging.clean_up().outcome();
 }
 
 Task<> Reconciler::compare_names() {
   std::vector<Work> batch = context_.backlog.take(Lane::compare, kNamesPerRound);
   std::ranges::sort(batch, listed_before, &Work::name);
-  Semaphore slots(kConcurrentLookups);
-  std::vector<Task<Pair>> lookups;
-  lookups.reserve(batch.size());
-  for (const Work& work : batch) lookups.push_back(with_slot(slots, look_up(work.name)));
-  std::vector<Result<Pair>> pairs = co_await all_of(std::move(lookups));
+  const auto look_up_one = [this](const Work& work) { return look_up(work.name); };
+  std::vector<Result<Pair>> pairs = co_await for_all<Pair>(batch, kConcurrentLookups, look_up_one);
   directories_.clear();
   for (std::size_t i = 0; i < batch.size(); ++i) {
     Result<> done = pairs[i] ? Result<>() : fail(pairs[i].error());
@@ -52,10 +46,8 @@ Task<> Reconciler::compare_names() {
 }
 
 Task<Reconciler::Pair> Reconciler::look_up(std::string name) {
-  Pair pair;
-  pair.there = co_await context_.target.find(name);
-  pair.source = co_await context_.source.find(std::move(name));
-  co_return pair;
+  std::optional<Entry> there = co_await context_.target.find(name);
+  co_return Pair{co_await context_.source.find(name), std::move(there)};
 }
 
 Task<> Reconciler::walk_some() {
@@ -69,14 +61,13 @@ Task<> Reconciler::walk_some() {
     if (taken.empty()) co_return;
     Work& work = taken.front();
     const Result<std::string> next = co_await walk(work).outcome();
-    const Code code = next ? Code::ok : next.error().code;
     if (next && !next->empty()) {
       work.after = *next;
       work.problem.clear();
       context_.pass_on(Lane::resume, work);
       co_return;
     }
-    if ((code == Code::not_found || code == Code::not_a_directory) && !work.name.empty()) {
+    if (!next && transfer::means_no_entry(next.error().code) && !work.name.empty()) {
       work.deep = true;
       work.after.clear();
       context_.pass_on(Lane::compare, work);
@@ -134,7 +125,7 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
     if (known != directories_.end() && !known->second) co_return;
     if (context_.options.remove) removals_.add(work);
     // The restored source may give this name to another file.
-    if (!context_.options.remove && context_.marker_file.marker.restored) context_.backlog.hold(std::move(work));
+    if (!context_.options.remove && context_.marker.restored) context_.backlog.hold(std::move(work));
     co_return;
   }
   // Nothing may be created through a link. The work on the parent covers this name.
@@ -150,7 +141,7 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
     there.reset();
   }
   source->attributes = context_.target.storable(*source);
-  const bool is_held = context_.marker_file.marker.restored && co_await context_.awaits_fetch(*source, there);
+  const bool is_held = context_.marker.restored && co_await context_.awaits_fetch(*source, there);
   if (is_held && !source->is_directory()) co_return context_.backlog.hold(std::move(work));
   if (source->type == FileType::file)
     co_return co_await reconcile_file(*std::move(source), std::move(there), std::move(work), listed);
@@ -177,7 +168,7 @@ Task<> Reconciler::reconcile(Pair pair, Work work, bool listed) {
 
 Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work work, bool listed) {
   // After a restore, a packed file has its old bytes, so a copy that differs is left to the fetch.
-  if (work.doubt == Doubt::routine && source.packed && context_.marker_file.marker.restored) work.doubt = Doubt::none;
+  if (work.doubt == Doubt::routine && source.packed && context_.marker.restored) work.doubt = Doubt::none;
   // The master's size lacks the latest writes. A mirror that ends cannot wait for their event.
   if (there && !source.packed && !context_.continuous()) {
     const Result<bus::FileInfo> now =
@@ -202,7 +193,7 @@ Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work
   work.replaces = there.has_value();
   // FileCopy decides whether a held mirror replaces the file.
   const bool needs_care = work.alone || work.has_companion || source.incomplete || looks_equal ||
-                          (there && (there->incomplete || context_.marker_file.marker.held));
+                          (there && (there->incomplete || context_.marker.held));
   const bool small = source.size <= Filesystem::kSmallFile && !needs_care;
   const Lane lane = source.log ? Lane::log : small ? Lane::small : Lane::file;
   context_.backlog.add(lane, std::move(work));
@@ -227,7 +218,7 @@ Task<bool> Reconciler::leave_to_database(const Pair& pair, Work work) {
   // The old database keeps its companions for as long as the target has it.
   if (database.source || !database.there || !database.there->is_plain_file()) co_return false;
   if (!context_.options.remove) co_return true;
-  if (context_.marker_file.marker.held) {
+  if (context_.marker.held) {
     context_.backlog.hold(std::move(work));
   } else {
     if (++work.failures > kWaitsForDatabase) co_await fail(Code::conflict, "its database has not been removed");

@@ -7,14 +7,8 @@
 
 namespace gfs::mirror {
 
-namespace {
-
-constexpr std::uint64_t kEmptiedMin = 5;
-constexpr std::size_t kConcurrentRemovals = 32;
-
-}  // namespace
-
 Task<> Removals::flush() {
+  constexpr std::size_t kConcurrentRemovals = 32;
   // An event and a walk may both have noted a name, which must count once. The older cause stays.
   std::ranges::sort(noted_, {}, [](const Work& work) { return std::tie(work.name, work.since, work.id); });
   std::vector<Work> all;
@@ -27,20 +21,16 @@ Task<> Removals::flush() {
       context_.backlog.finish(std::move(work));
     }
   }
-  Semaphore slots(kConcurrentRemovals);
-  std::vector<Task<std::optional<Files>>> assessments;
-  assessments.reserve(all.size());
-  for (const Work& work : all) assessments.push_back(with_slot(slots, assess(work.name, is_confirmed(work))));
-  const std::vector<Result<std::optional<Files>>> sizes = co_await all_of(std::move(assessments));
+  const auto assess_one = [this](const Work& work) { return assess(work.name, is_confirmed(work)); };
+  const auto sizes = co_await for_all<std::optional<Files>>(all, kConcurrentRemovals, assess_one);
   std::optional<Files> unconfirmed;
   for (std::size_t i = 0; i < all.size(); ++i) {
     if (!sizes[i] || !*sizes[i] || is_confirmed(all[i])) continue;
-    const Files sum = unconfirmed.value_or(Files());
-    unconfirmed = {sum.old + (*sizes[i])->old, sum.recent + (*sizes[i])->recent};
+    unconfirmed = unconfirmed.value_or(Files()) + **sizes[i];
   }
-  Result<bool> admitted = false;
-  if (unconfirmed) admitted = co_await admit(*unconfirmed).outcome();
+  const Result<bool> admitted = unconfirmed ? co_await admit(*unconfirmed).outcome() : false;
 
+  Semaphore slots(kConcurrentRemovals);
   TaskGroup removing;
   for (std::size_t i = 0; i < all.size(); ++i) {
     const Work& work = all[i];
@@ -81,7 +71,7 @@ Task<std::optional<Removals::Files>> Removals::assess(std::string name, bool con
 }
 
 Task<Removals::Files> Removals::files_in(Entry there, bool confirmed) {
-  if (!confirmed && !context_.marker_file.marker.held) co_await look_for_other_mirror(there);
+  if (!confirmed && !marker_.held) co_await look_for_other_mirror(there);
   const std::uint64_t files = there.is_directory() ? co_await context_.target.count_files(there.name) : 1;
   const bool is_recent = std::abs(context_.executor.wall_now() - std::max<WallMs>(there.attributes.mtime_ms, 0)) <
                          to_ms(Turnover::kPeriod);
@@ -103,8 +93,7 @@ Task<> Removals::look_for_other_mirror(Entry there) {
 
 Task<bool> Removals::admit(Files files) {
   bool holds = std::exchange(found_other_mirror_, false);
-  Marker& marker = context_.marker_file.marker;
-  if (marker.held) co_return false;
+  if (marker_.held) co_return false;
   co_await context_.check_source_unchanged();  // or the names only seem to be missing
   Turnover& turnover = context_.totals.turnover;
   const std::uint64_t total = turnover.removals(context_.executor.now()) + files.total();
@@ -114,7 +103,7 @@ Task<bool> Removals::admit(Files files) {
   }
   if (holds) {
     PROBE("a mirror held a mass deletion");
-    marker.hold(context_.executor.wall_now());
+    marker_.hold(context_.executor.wall_now());
     turnover.forget_removals();
     co_await context_.marker_file.save();
     co_return false;
@@ -129,12 +118,12 @@ Task<> Removals::remove(std::string name, Files files) {
 }
 
 Task<> Removals::note_emptied(std::string name) {
+  constexpr std::uint64_t kEmptiedMin = 5;
   const std::uint64_t emptied = context_.totals.turnover.note_emptied(name, context_.executor.now());
-  Marker& marker = context_.marker_file.marker;
   const WallMs now = context_.executor.wall_now();
-  if (emptied < kEmptiedMin || marker.warns_of_emptied(now) || 2 * emptied <= co_await context_.source.count_files(""))
+  if (emptied < kEmptiedMin || marker_.warns_of_emptied(now) || 2 * emptied <= co_await context_.source.count_files(""))
     co_return;
-  marker.emptied_ms = now;
+  marker_.emptied_ms = now;
   co_await context_.marker_file.save();
 }
 

@@ -30,15 +30,13 @@ class Removals {
   Task<Files> files_in(Entry there, bool confirmed);
   Task<> look_for_other_mirror(Entry there);
   // An operator has allowed the removal, or has set the policy that caused it.
-  bool is_confirmed(const Work& work) const {
-    const Marker& marker = context_.marker_file.marker;
-    return work.since <= marker.allowed || (work.expired && !marker.held);
-  }
+  bool is_confirmed(const Work& work) const { return work.since <= marker_.allowed || (work.expired && !marker_.held); }
   // Decides on removals that no operator has confirmed.
   Task<bool> admit(Files files);
   Task<> remove(std::string name, Files files);
 
   Context& context_;
+  Marker& marker_ = context_.marker;
   std::vector<Work> noted_;
   bool found_other_mirror_ = false;  // among the removals that admit() judges next
 };

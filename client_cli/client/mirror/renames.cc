@@ -2,15 +2,8 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {
-
-namespace {
-
-constexpr std::uint32_t kRenameAttempts = 3;
-
-}  // namespace
 
 void Renames::add(const Work& from, std::string to, const bus::Event& event) {
   waiting_.push_back({context_.backlog.begin(from), std::move(to), event.inode, event.kind == "dir.renamed"});
@@ -18,6 +11,7 @@ void Renames::add(const Work& from, std::string to, const bus::Event& event) {
 }
 
 Task<> Renames::apply() {
+  constexpr std::uint32_t kRenameAttempts = 3;
   Backlog& backlog = context_.backlog;
   for (std::size_t left = waiting_.size(); left > 0 && context_.online; --left) {
     const Rename rename = waiting_.front();
@@ -66,7 +60,7 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
   if (replaced && replaced->is_directory()) co_return false;
   // A database must not get the companions of another one.
   if (main_file_of(rename.to) || (replaced && co_await copiers_.databases.has_companions(rename.to))) {
-    if (!co_await has_left_source(rename.inode)) co_await drop_old_name(old.name);
+    co_await drop_old_name(old.name, rename.inode);
     co_return false;
   }
   bool matches = false, open = false;
@@ -92,7 +86,7 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
   }
   if (!matches) {
     // The old copy must not appear under the new name. If the file is open, it may be the only whole version.
-    if ((!open || old.incomplete) && !co_await has_left_source(rename.inode)) co_await drop_old_name(old.name);
+    if (!open || old.incomplete) co_await drop_old_name(old.name, rename.inode);
     co_return false;
   }
   if (!co_await context_.make_directories(parent_name(rename.to))) co_return false;
@@ -103,20 +97,17 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
   co_return true;
 }
 
-Task<bool> Renames::has_left_source(InodeId inode) {
-  const std::string path = co_await context_.source.path_of_file(inode), &top = context_.options.source;
-  co_return !path.empty() && top != "/" && !is_at_or_below(path, top);
-}
-
 // With --delete, the comparison of the name removes it. A companion stays for as long as the target has its database.
-Task<> Renames::drop_old_name(std::string name) {
+Task<> Renames::drop_old_name(std::string name, InodeId inode) {
   if (context_.options.remove || co_await context_.source.find(name)) co_return;
+  const std::string path = co_await context_.source.path_of_file(inode);
+  if (!path.empty() && !is_at_or_below(path, context_.options.source)) co_return;
   const std::optional<std::string> main = main_file_of(name);
   if (main && co_await context_.target.find(*main)) co_return;
   co_await context_.kept.erase(name, Deletion::to_trash);
   if (main || !co_await copiers_.databases.has_companions(name) || !co_await copiers_.databases.is_database(name))
     co_return;
-  for (std::string& companion : companions_of(name)) co_await drop_old_name(std::move(companion));
+  for (std::string& companion : companions_of(name)) co_await drop_old_name(std::move(companion), inode);
 }
 
 Task<bool> Renames::is_copy_of(Entry there, ClusterFile& file) {

@@ -33,10 +33,8 @@ class Renames {
   Task<bool> attempt(Rename rename);
   Task<bool> rename_directory(Rename rename, std::optional<Entry> replaced);
   Task<bool> rename_file(Rename rename, Entry old, std::optional<Entry> replaced);
-  // The mirror will not copy such a file under its new name.
-  Task<bool> has_left_source(InodeId inode);
-  // Removes the old name of a file whose copy cannot be renamed.
-  Task<> drop_old_name(std::string name);
+  // Removes the old name of a file whose copy cannot be renamed, unless the file has left the source directory.
+  Task<> drop_old_name(std::string name, InodeId inode);
   Task<bool> is_copy_of(Entry there, ClusterFile& file);
 
   Context& context_;

@@ -22,30 +22,19 @@ Run::Run(const Options& options, Pairing& pairing, Target& target, Totals& total
                pairing.marker_file(),
                totals} {}
 
-Task<> Run::follow(bus::EventPosition start) {
+Task<Backlog::Summary> Run::copy(bus::EventPosition start, bus::EventPosition now) {
   context_.backlog.advance(start);
-  goal_ = co_await pairing_.source().position();
-  if (context_.marker_file.marker.scanned_ms == 0) start_scan(start);
-  TaskGroup search;
-  search.spawn(events_.find_active_logs());
-  co_await work(Work::kRoutine);
-}
-
-Task<Backlog::Summary> Run::copy_once(bus::EventPosition start, bus::EventPosition limit) {
-  context_.backlog.advance(start);
-  goal_ = limit_ = limit;
-  start_scan(start);
-  co_await work(co_await pairing_.source().position());
-  co_return context_.backlog.summary();
-}
-
-Task<> Run::work(bus::EventPosition end) {
+  goal_ = now;
+  if (!context_.continuous()) limit_ = now;
+  if (!context_.continuous() || context_.marker.scanned_ms == 0) start_scan(start);
+  const bus::EventPosition end = context_.continuous() ? Work::kRoutine : co_await pairing_.source().position();
   co_await copiers_.databases.finish_switch();
   co_await copiers_.open_copies.load();
   Promise<void> ended;
   Future<void> result = ended.future();
   const auto finish = [&ended](Result<> done) { ended.set(std::move(done)); };
   TaskGroup tasks;
+  if (context_.continuous()) tasks.spawn(events_.find_active_logs());
   tasks.spawn(events_.run(end), [&](Result<> read) {
     events_read_ = true;
     if (!read) finish(std::move(read));
@@ -55,6 +44,7 @@ Task<> Run::work(bus::EventPosition end) {
   tasks.spawn(tick(), finish);
   tasks.spawn(supervise(), finish);
   co_await std::move(result);
+  co_return context_.backlog.summary();
 }
 
 Task<> Run::reconcile() {
@@ -90,7 +80,7 @@ Task<> Run::supervise() {
   std::uint64_t finished = 0, failed = 0;
   while (true) {
     co_await backlog.changed();
-    const bool at_end = !context_.continuous() && is_finished();
+    const bool at_end = !context_.continuous() && events_read_ && !in_round_ && backlog.summary().stuck;
     const bool busy = backlog.finished() != finished || state_ != "ok" || !backlog.empty();
     const Duration pause = backlog.failed() != failed ? 1s : busy ? std::min(kBusyCheckpoint, idle) : idle;
     if (!at_end && context_.executor.now() - last < pause) continue;
@@ -102,9 +92,9 @@ Task<> Run::supervise() {
     const bool survivable = !done && context_.continuous() && client::is_temporary(done.error().code);
     if (!survivable) co_await std::move(done);
     if (at_end) co_return;
-    const WallMs scanned = context_.marker_file.marker.scanned_ms;
-    const bool scan_due = scan_started_ ? last - *scan_started_ > kScanEvery
-                                        : is_older(scanned, kScanEvery, context_.executor.wall_now());
+    const bool scan_due = scan_started_
+                              ? last - *scan_started_ > kScanEvery
+                              : is_older(context_.marker.scanned_ms, kScanEvery, context_.executor.wall_now());
     if (context_.continuous() && scan_due) start_scan(Work::kRoutine);
   }
 }
@@ -151,7 +141,7 @@ Task<> Run::sync_target(Backlog::Summary summary) {
     co_await copiers_.databases.finish_switch();
   }
   co_await context_.target.sync();
-  Marker& marker = context_.marker_file.marker;
+  Marker& marker = context_.marker;
   const bool scanned = scan_started_ && !summary.scanning;
   // The files have come back, or a restored source turned out to lack nothing.
   const bool resolved = marker.held && !marker.awaits_operator() && summary.names == 0 && summary.done >= goal_ &&
@@ -180,7 +170,7 @@ Pairing::Status Run::status_of(const Backlog::Summary& summary) const {
   if (!context_.online) {
     status.state = "offline";
     status.why = "the target does not respond: " + outage_;
-  } else if (summary.held > 0 || context_.marker_file.marker.awaits_operator()) {
+  } else if (summary.held > 0 || context_.marker.awaits_operator()) {
     status.state = "held";
     status.why = held_text(context_.options.name);
   } else if (summary.failing > 0) {
@@ -199,7 +189,7 @@ Task<std::string> Run::warning_of(Backlog::Summary summary) {
     if (kept == 0) co_return "the target is full";
     co_return fmt::format("the target is full; the mirror never deletes the {} files in {}", kept, kKeptName);
   }
-  if (!context_.marker_file.marker.warns_of_emptied(context_.executor.wall_now())) co_return "";
+  if (!context_.marker.warns_of_emptied(context_.executor.wall_now())) co_return "";
   co_return fmt::format(
       "most files have been emptied, and the target's trash has their old contents; to end this warning, run `gfs-cli "
       "mirror allow {}`",
@@ -208,12 +198,10 @@ Task<std::string> Run::warning_of(Backlog::Summary summary) {
 
 void Run::start_scan(bus::EventPosition since) {
   scan_started_ = context_.executor.now();
-  scan_verifies_ = is_older(context_.marker_file.marker.verified_ms, kVerifyEvery, context_.executor.wall_now());
+  scan_verifies_ = is_older(context_.marker.verified_ms, kVerifyEvery, context_.executor.wall_now());
   context_.backlog.add(Lane::walk,
                        {.since = since, .doubt = scan_verifies_ ? Doubt::routine : Doubt::none, .scan = true});
 }
-
-bool Run::is_finished() const { return events_read_ && !in_round_ && context_.backlog.summary().stuck; }
 
 std::string held_text(const std::string& mirror) {
   return fmt::format(

@@ -18,14 +18,11 @@ class Run {
   // `top` is the directory to read: the source, or a snapshot of it.
   Run(const Options& options, Pairing& pairing, Target& target, Totals& totals, std::string top);
 
-  // Both handle the events after `start`. follow() ends only with an error.
-  Task<> follow(bus::EventPosition start);
-  // Compares the whole tree once, and leaves the cursor no later than `limit`. Returns the work that is left.
-  Task<Backlog::Summary> copy_once(bus::EventPosition start, bus::EventPosition limit);
+  // Handles the events after `start`, and catches up with `now`. A continuous mirror ends only with an error. Any other
+  // compares the whole tree once, leaves the cursor no later than `now`, and returns the work that is left.
+  Task<Backlog::Summary> copy(bus::EventPosition start, bus::EventPosition now);
 
  private:
-  // Starts the tasks, and returns the result of the first one that ends.
-  Task<> work(bus::EventPosition end);
   Task<> reconcile();
   Task<> tick();
   Task<> supervise();
@@ -36,7 +33,6 @@ class Run {
   // Returns what an operator should know before the due time has passed, or "".
   Task<std::string> warning_of(Backlog::Summary summary);
   void start_scan(bus::EventPosition since);
-  bool is_finished() const;
 
   Pairing& pairing_;
   Context context_;

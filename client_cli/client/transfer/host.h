@@ -49,13 +49,23 @@ class Host {
 
   // Runs work on the client's thread and waits for it. An interruption cancels it (Code::cancelled).
   template <class T>
-  Result<T> run(std::function<Task<T>(Filesystem&)> work) {
-    return run_for_result(std::move(work), true);
+  Result<T> run(std::function<Task<T>(Filesystem&)> work, bool interruptible = true) {
+    if constexpr (std::is_void_v<T>) {
+      return run_work(std::move(work), interruptible);
+    } else {
+      auto result = std::make_shared<std::optional<T>>();
+      const auto storing = [work = std::move(work), result](Filesystem& filesystem) {
+        return store_result(work(filesystem), result);
+      };
+      Result<> done = run_work(storing, interruptible);
+      if (!done) return fail(std::move(done));
+      return std::move(**result);
+    }
   }
   // The same for cleaning up: an interruption does not cancel it.
   template <class T>
   Result<T> run_to_end(std::function<Task<T>(Filesystem&)> work) {
-    return run_for_result(std::move(work), false);
+    return run<T>(std::move(work), false);
   }
 
   // Reports a failure after which the transfer may continue. `advice` is for users of gfs-cli, and may be empty.
@@ -72,20 +82,6 @@ class Host {
   template <class T>
   static Task<> store_result(Task<T> task, std::shared_ptr<std::optional<T>> result) {
     result->emplace(co_await std::move(task));
-  }
-  template <class T>
-  Result<T> run_for_result(std::function<Task<T>(Filesystem&)> work, bool interruptible) {
-    if constexpr (std::is_void_v<T>) {
-      return run_work(std::move(work), interruptible);
-    } else {
-      auto result = std::make_shared<std::optional<T>>();
-      Work storing = [work = std::move(work), result](Filesystem& filesystem) {
-        return store_result(work(filesystem), result);
-      };
-      Result<> done = run_work(std::move(storing), interruptible);
-      if (!done) return fail(std::move(done));
-      return std::move(**result);
-    }
   }
 };
 

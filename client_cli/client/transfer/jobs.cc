@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/filesystem_parts.h"
+#include "client_cli/client/io/unsynced_writes.h"
 
 namespace gfs::transfer {
 
@@ -17,14 +19,6 @@ constexpr std::uint64_t kUnavailableMax = 16;
 constexpr std::size_t kGroupFiles = 512;
 constexpr std::uint64_t kGroupBytes = 1 << 30;
 
-Task<> run_worker(std::shared_ptr<std::size_t> next, std::size_t count,
-                  const std::function<Task<>(std::size_t)>& work) {
-  while (*next < count) {
-    std::size_t index = (*next)++;
-    (void)co_await work(index).outcome();
-  }
-}
-
 bool is_local(const Error& error) { return !error.why.empty() && error.why.back().server == "this machine"; }
 
 struct State {
@@ -32,11 +26,7 @@ struct State {
   const std::string_view verb;
   std::vector<FileJob> jobs;
   JobsDone& done;
-  struct Failure {
-    Error error;
-    std::string advice;
-  };
-  std::vector<Failure> failures;
+  std::vector<std::pair<Error, std::string>> failures;  // each with its advice
   std::vector<std::string> warnings;
   std::uint64_t not_tried = 0;
   Semaphore bytes{kBytesInFlight};
@@ -63,10 +53,7 @@ Task<> run_job(State& state, Filesystem& filesystem, std::size_t index) {
   std::uint64_t weight = std::clamp<std::uint64_t>(job.size, 1, kBytesPerFile);
   Semaphore::Held held = co_await state.bytes.take(weight);
   Result<Moved> moved = co_await job.work(filesystem).outcome();
-  if (!moved) {
-    state.fail(std::move(moved).error());
-    co_return;
-  }
+  if (!moved) co_return state.fail(std::move(moved).error());
   state.done.files += moved->files;
   state.done.bytes += moved->bytes;
   if (!moved->warning.empty()) state.warnings.push_back(job.name + " " + moved->warning);
@@ -75,11 +62,6 @@ Task<> run_job(State& state, Filesystem& filesystem, std::size_t index) {
   state.done.note_failure(Code::conflict);
   Error error{Code::conflict, fmt::format("{} {}", job.name, moved->doubt), {{"this machine", "the file changed"}}};
   state.failures.push_back({std::move(error), fmt::format("{} -f it again when nothing writes to it", state.verb)});
-}
-
-Task<> run_some(State& state, Filesystem& filesystem, std::size_t first, std::size_t after) {
-  auto one = [&state, &filesystem, first](std::size_t index) { return run_job(state, filesystem, first + index); };
-  co_await for_each(after - first, kInFlight, one);
 }
 
 std::size_t end_of_group(const std::vector<FileJob>& jobs, std::size_t first) {
@@ -92,9 +74,12 @@ std::size_t end_of_group(const std::vector<FileJob>& jobs, std::size_t first) {
 }  // namespace
 
 Task<> for_each(std::size_t count, std::size_t limit, std::function<Task<>(std::size_t)> work) {
-  auto next = std::make_shared<std::size_t>(0);
+  std::size_t next = 0;
+  const auto worker = [&]() -> Task<> {
+    while (next < count) (void)co_await work(next++).outcome();
+  };
   std::vector<Task<>> workers;
-  for (std::size_t i = 0; i < std::min(count, limit); ++i) workers.push_back(run_worker(next, count, work));
+  for (std::size_t i = 0; i < std::min(count, limit); ++i) workers.push_back(worker());
   co_await all_of<void>(std::move(workers));
 }
 
@@ -105,7 +90,10 @@ Result<> run_jobs(Host& host, std::string_view verb, std::vector<FileJob> jobs, 
   Result<> ran;
   for (std::size_t first = 0; ran && first < state.jobs.size();) {
     const std::size_t after = settle ? end_of_group(state.jobs, first) : state.jobs.size();
-    ran = host.run<void>([&](Filesystem& filesystem) { return run_some(state, filesystem, first, after); });
+    ran = host.run<void>([&](Filesystem& filesystem) {
+      return for_each(after - first, kInFlight,
+                      [&](std::size_t index) { return run_job(state, filesystem, first + index); });
+    });
     first = after;
     if (!settle) continue;
     for (auto& [name, error] : settle()) {
@@ -113,7 +101,7 @@ Result<> run_jobs(Host& host, std::string_view verb, std::vector<FileJob> jobs, 
       state.fail(std::move(error));
     }
   }
-  for (const State::Failure& failure : state.failures) host.failed(verb, failure.error, failure.advice);
+  for (const auto& [error, advice] : state.failures) host.failed(verb, error, advice);
   for (const std::string& warning : state.warnings) host.warn(warning);
   if (!ran) return ran;
   if (state.not_tried > 0) {
@@ -121,6 +109,16 @@ Result<> run_jobs(Host& host, std::string_view verb, std::vector<FileJob> jobs, 
                           done.disk_full ? "this machine's disk is full" : "the cluster is not available"));
   }
   return {};
+}
+
+Task<> RestoreCheck::run(Filesystem& filesystem) {
+  Result<std::uint64_t> asked = co_await client::ask_epoch(filesystem.parts().context).outcome();
+  if (!asked && epoch_ != 0 && outcome_of(asked.error().code) != Outcome::may_have_happened)
+    asked.error().code = Code::lost_link;  // the files may well be there
+  const std::uint64_t now = co_await std::move(asked);
+  if (epoch_ == 0) epoch_ = now;
+  if (now > epoch_)
+    co_await fail(Code::io_error, "the master was restored during the copy, and may have lost files; copy them again");
 }
 
 }  // namespace gfs::transfer

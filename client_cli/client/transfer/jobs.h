@@ -1,4 +1,4 @@
-// run_jobs: runs many transfers concurrently, reports each failure, and computes totals.
+// Transfers of many files: run_jobs() runs them concurrently, reports each failure, and computes totals.
 #pragma once
 
 #include <functional>
@@ -55,5 +55,18 @@ Result<> run_jobs(Host& host, std::string_view verb, std::vector<FileJob> jobs, 
 
 // Runs work(0) ... work(count - 1), started in this order, at most `limit` at a time. Done when all have ended.
 Task<> for_each(std::size_t count, std::size_t limit, std::function<Task<>(std::size_t)> work);
+
+// Fails a transfer of several files that spans a restore of the masters. The writer of each file notices a loss only until
+// that file is complete.
+class RestoreCheck {
+ public:
+  // The first call notes the log epoch. Later calls fail with io_error if it has risen.
+  Task<> run(Filesystem& filesystem);
+  // 0 before the first call, and for masters that do not report it.
+  std::uint64_t epoch() const { return epoch_; }
+
+ private:
+  std::uint64_t epoch_ = 0;
+};
 
 }  // namespace gfs::transfer

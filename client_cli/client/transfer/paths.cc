@@ -53,13 +53,8 @@ std::string_view below(std::string_view root, std::string_view path) {
 }
 
 bool stays_below(std::string_view relative) {
-  while (true) {
-    std::size_t slash = relative.find('/');
-    std::string_view part = relative.substr(0, slash);
-    if (part.empty() || part == "." || part == "..") return false;
-    if (slash == std::string_view::npos) return true;
-    relative.remove_prefix(slash + 1);
-  }
+  const std::string framed = fmt::format("/{}/", relative);
+  return !framed.contains("//") && !framed.contains("/./") && !framed.contains("/../");
 }
 
 }  // namespace gfs::transfer

@@ -1,9 +1,9 @@
-#include "client_cli/client/transfer/remote_cursor.h"
-
+// The TreeCursor for a tree in the cluster.
 #include <algorithm>
 #include <deque>
 
 #include "client_cli/client/escape.h"
+#include "client_cli/client/transfer/host.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
@@ -72,12 +72,12 @@ class RemoteCursor : public TreeCursor {
 
   // An entry must follow its directory. Otherwise get could write through a link that has since become a directory.
   Result<> check_place(const Node& node) {
-    const auto shown = [&] { return escape_for_terminal(join(top(), node.name)); };
     while (!transfer::is_below(node.name, parents_.back().name)) parents_.pop_back();
     Parent& parent = parents_.back();
     const std::string_view leaf = std::string_view(node.name).substr(parent.name.empty() ? 0 : parent.name.size() + 1);
     if (leaf.contains('/') || leaf <= parent.last) {
-      return fail(Code::conflict, "{} changed while it was listed; run the command again", shown());
+      return fail(Code::conflict, "{} changed while it was listed; run the command again",
+                  escape_for_terminal(join(top(), node.name)));
     }
     parent.last = leaf;
     if (node.is_directory()) parents_.push_back({node.name, {}});

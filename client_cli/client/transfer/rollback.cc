@@ -8,13 +8,9 @@
 #include "base/database_files.h"
 #include "base/encoding/hash64.h"
 #include "client_cli/client/cluster/retry_policy.h"
-#include "client_cli/client/transfer/comparison.h"
-#include "client_cli/client/transfer/file_policy.h"
+#include "client_cli/client/transfer/bring_back.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/restore_check.h"
-#include "client_cli/client/transfer/size_limits.h"
-#include "client_cli/client/transfer/target/cluster_target.h"
 #include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::transfer {

@@ -2,8 +2,6 @@
 
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/target/cluster_target.h"
-#include "client_cli/client/transfer/target/disk_target.h"
 #include "client_cli/client/whole/version_watch.h"
 
 namespace gfs::transfer {
@@ -13,33 +11,19 @@ Target& Route::target(Filesystem& filesystem) {
   return *target_;
 }
 
-void Route::form_groups(const std::vector<const Step*>& files) {
+std::shared_ptr<Route::Group> Route::join_group(const Step& step) {
   constexpr std::uint64_t kGroupBytesMax = 2 << 20;
-  groups_.clear();
-  std::shared_ptr<Group> group;
-  for (const Step* step : files) {
-    if (step->node.size == 0 || step->node.size > Filesystem::kSmallFile) continue;
-    if (!group || group->unread.size() == kPackedAtOnce || group->bytes >= kGroupBytesMax)
-      group = std::make_shared<Group>();
-    group->unread.push_back(step->from);
-    group->bytes += step->node.size;
-    groups_[step->from] = group;
-  }
-}
-
-Task<std::optional<PackedFile>> Route::take_from_group(Filesystem& filesystem, std::string path) {
-  const auto member = groups_.extract(path);
-  if (!member) co_return std::nullopt;
-  Group& group = *member.mapped();
-  const Semaphore::Held turn = co_await group.turn.take(1);
-  if (!group.unread.empty()) group.files = co_await read_packed(filesystem, std::exchange(group.unread, {}));
-  auto file = group.files.extract(path);
-  if (!file) co_return std::nullopt;
-  co_return std::move(file.mapped());
+  if (!to_disk() || step.node.size == 0 || step.node.size > Filesystem::kSmallFile) return nullptr;
+  std::shared_ptr<Group> group = last_group_.lock();
+  if (!group || group->unread.size() == kPackedAtOnce || group->bytes >= kGroupBytesMax)
+    last_group_ = group = std::make_shared<Group>();
+  group->unread.push_back(step.from);
+  group->bytes += step.node.size;
+  return group;
 }
 
 // Only a link that the caller names is followed. On a disk, only a file that was listed is replaced.
-Task<Moved> Route::send(Filesystem& filesystem, ProgressSink& progress, Step step) {
+Task<Moved> Route::send(Filesystem& filesystem, ProgressSink& progress, Step step, Group* group) {
   NewFile::Settings to{.name = step.to,
                        .replace = to_disk() ? step.exists : settings_.replace,
                        .replicas = settings_.kind == upload ? settings_.replicas : step.node.replicas,
@@ -47,20 +31,25 @@ Task<Moved> Route::send(Filesystem& filesystem, ProgressSink& progress, Step ste
                        .order = is_update_ ? step.node.written_ms : 0};
   if (settings_.kind == upload)
     co_return co_await copy_local(step.from, to.through_link, target(filesystem), to, progress);
-  if (!to_disk() &&
-      step.node.size <= Filesystem::kSmallFile) {  // only a file with the replica count of its directory can be packed
+  // Only a file with the replica count of its directory can be packed.
+  if (!to_disk() && step.node.size <= Filesystem::kSmallFile) {
     const Result<bus::GetPolicy::Reply> policy = co_await filesystem.policy(parent_of(step.to)).outcome();
     if (policy && std::cmp_equal(policy->effective.replicas, to.replicas)) to.replicas = 0;
   }
-  const std::optional<PackedFile> packed = co_await take_from_group(filesystem, step.from);
+  if (group != nullptr) {
+    const Semaphore::Held turn = co_await group->turn.take(1);
+    if (!group->unread.empty()) group->files = co_await read_packed(filesystem, std::exchange(group->unread, {}));
+  }
+  const auto packed = group != nullptr ? group->files.extract(step.from) : PackedFiles::node_type();
   if (!packed) co_return co_await copy_remote(filesystem, step.from, target(filesystem), to, progress, settings_.lost);
-  to.attributes = attributes_here(attributes_of(packed->info), FileType::file);
+  const auto& [info, bytes] = packed.mapped();
+  to.attributes = attributes_here(attributes_of(info), FileType::file);
   const std::unique_ptr<NewFile> file = co_await target(filesystem).create(std::move(to));
-  co_await file->append(0, packed->bytes);
+  co_await file->append(0, bytes);
   co_await file->finish();
-  progress.add(packed->bytes.size());
-  co_return Moved{.bytes = packed->bytes.size(),
-                  .warning = std::string(packed->info.incomplete ? client::VersionWatch::kWasWritten : "")};
+  progress.add(bytes.size());
+  co_return Moved{.bytes = bytes.size(),
+                  .warning = std::string(info.incomplete ? client::VersionWatch::kWasWritten : "")};
 }
 
 // A local source has no order. A copy in the cluster has an order of its own, from the same clock as its source's.

@@ -5,7 +5,6 @@
 #include "client_cli/client/transfer/packed_reads.h"
 #include "client_cli/client/transfer/target/disk_tree.h"
 #include "client_cli/client/transfer/transfer.h"
-#include "client_cli/client/transfer/tree_planner.h"
 
 namespace gfs::transfer {
 
@@ -30,14 +29,6 @@ class Route {
   Target& target(Filesystem& filesystem);
   DiskTree& disk() { return *disk_; }
 
-  // Gets the files that are sent next, in their order.
-  void form_groups(const std::vector<const Step*>& files);
-  Task<Moved> send(Filesystem& filesystem, ProgressSink& progress, Step step);
-  // See TreePlanner::Hooks.
-  Result<Alias> find_alias(const Step& step);
-  bool is_outdated(const Step& step, const Node& there) const;
-
- private:
   // Small files that are read together, when the first of them is needed.
   struct Group {
     std::vector<std::string> unread;
@@ -45,15 +36,20 @@ class Route {
     PackedFiles files;
     Semaphore turn{1};
   };
+  // Gets the files that are sent next, in their order. Returns null for a file that is read alone.
+  std::shared_ptr<Group> join_group(const Step& step);
+  Task<Moved> send(Filesystem& filesystem, ProgressSink& progress, Step step, Group* group);
+  // See TreePlanner::Hooks.
+  Result<Alias> find_alias(const Step& step);
+  bool is_outdated(const Step& step, const Node& there) const;
 
-  Task<std::optional<PackedFile>> take_from_group(Filesystem& filesystem, std::string path);
-
+ private:
   Host& host_;
   const Settings settings_;
   const bool is_update_;
   const std::shared_ptr<DiskTree> disk_ = std::make_shared<DiskTree>(settings_.stop);
   std::unique_ptr<Target> target_;
-  std::map<std::string, std::shared_ptr<Group>> groups_;  // by the paths that are not downloaded yet
+  std::weak_ptr<Group> last_group_;
   CaseAliases aliases_;
 };
 

@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <functional>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "client_cli/client/escape.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/small_files.h"
 #include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::transfer {
@@ -24,14 +22,6 @@ Entry entry_at_target(const Step& step) {
   Entry entry{step.node};
   entry.name = step.to;
   return entry;
-}
-
-// A direct rename has no effect on some file systems, because both names refer to the same file.
-Task<Moved> change_case(Target& target, const Step& step) {
-  const std::string aside = temporary_beside(step.to);
-  co_await target.rename(step.from, aside);
-  co_await target.rename(aside, step.to);
-  co_return Moved{};
 }
 
 Task<Moved> remove(Target& target, const Step& step) {
@@ -123,19 +113,16 @@ Result<> StepRunner::send_files(const Batch& files) {
   if (files.empty()) return {};
   if (!progress_) progress_ = host_.begin_progress(label_);
   ProgressSink& progress = *progress_;
-  if (route_.to_disk()) route_.form_groups(files);
   // Files that are stored together get the replica count of their directories.
   const bool batches = route_.settings().kind == Route::upload && route_.settings().replicas == 0 && files.size() > 1;
   std::vector<FileJob> jobs;
-  Batch small;
+  std::vector<Step> small;
   std::uint64_t bytes = 0;  // of the small files
   const auto add_small = [&] {
     if (small.empty()) return;
-    const std::string name = small.front()->from;
+    const std::string name = small.front().from;
     auto together = [this, &progress, group = std::exchange(small, {})](Filesystem& filesystem) {
-      std::vector<Step> steps;
-      for (const Step* step : group) steps.push_back(*step);
-      return upload_small(route_.target(filesystem), progress, std::move(steps), route_.settings().replace);
+      return upload_small(route_.target(filesystem), progress, group, route_.settings().replace);
     };
     jobs.push_back({name, std::exchange(bytes, 0), std::move(together)});
   };
@@ -144,11 +131,15 @@ Result<> StepRunner::send_files(const Batch& files) {
     progress.expect_file(size);
     if (batches && size <= Filesystem::kSmallFile) {
       if (small.size() == Filesystem::kStoredAtOnce || bytes + size > kSmallBytes) add_small();
-      small.push_back(step);
+      small.push_back(*step);
       bytes += size;
       continue;
     }
-    auto alone = [this, &progress, step](Filesystem& filesystem) { return send(filesystem, progress, *step); };
+    auto alone = [this, &progress, step, group = route_.join_group(*step)](Filesystem& filesystem) -> Task<Moved> {
+      Moved moved = co_await route_.send(filesystem, progress, *step, group.get());
+      progress.add_file();
+      co_return moved;
+    };
     jobs.push_back({step->from, size, std::move(alone)});
   }
   add_small();
@@ -180,8 +171,13 @@ Task<Moved> StepRunner::perform(Filesystem& filesystem, const Step& step) {
     case Action::open_directory:
       open_directory(step.to);
       break;
-    case Action::change_case:
-      co_return co_await change_case(target, step);
+    case Action::change_case: {
+      // A direct rename has no effect on some file systems, because both names refer to the same file.
+      const std::string aside = temporary_beside(step.to);
+      co_await target.rename(step.from, aside);
+      co_await target.rename(aside, step.to);
+      break;
+    }
     case Action::make_directory:
       co_await make_directory(target, step);
       if (route_.settings().kind != Route::within_cluster) break;
@@ -217,12 +213,6 @@ Task<> StepRunner::make_directory(Target& target, const Step& step) {
     made = co_await target.make_directory(directory).outcome();
   if (!made) missing_directories_.insert(step.to);
   co_await std::move(made);
-}
-
-Task<Moved> StepRunner::send(Filesystem& filesystem, ProgressSink& progress, const Step& step) const {
-  Moved moved = co_await route_.send(filesystem, progress, step);
-  progress.add_file();
-  co_return moved;
 }
 
 }  // namespace gfs::transfer

@@ -47,7 +47,6 @@ class StepRunner {
   // Performs any step that sends no bytes.
   Task<Moved> perform(Filesystem& filesystem, const Step& step);
   Task<> make_directory(Target& target, const Step& step);
-  Task<Moved> send(Filesystem& filesystem, ProgressSink& progress, const Step& step) const;
 
   Host& host_;
   const std::string_view verb_;

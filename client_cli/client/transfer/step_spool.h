@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/disk/posix_file.h"
-#include "client_cli/client/transfer/step.h"
+#include "client_cli/client/transfer/tree_planner.h"
 
 namespace gfs::transfer {
 

@@ -1,8 +1,8 @@
 #include "client_cli/client/transfer/transfer.h"
 
-#include "client_cli/client/io/open_file.h"
+#include <algorithm>
+
 #include "client_cli/client/transfer/local/local_attributes.h"
-#include "client_cli/client/transfer/sparse_reader.h"
 #include "client_cli/client/whole/version_watch.h"
 
 namespace gfs::transfer {
@@ -67,6 +67,31 @@ Result<> check_may_replace(const client::File& source, std::uint64_t copy_size) 
 
 }  // namespace
 
+SparseReader::SparseReader(client::File& file)
+    : file_(static_cast<client::OpenFile&>(file)),
+      at_(file.info().begin),
+      data_end_(file.info().appends ? UINT64_MAX : 0) {
+  file_.seek(at_);
+}
+
+// The cluster is asked only after a piece of zeros, so other files cost no additional request.
+Task<SparseReader::Piece> SparseReader::next() {
+  Bytes bytes = co_await file_.next();
+  const std::uint64_t begin = std::exchange(at_, at_ + bytes.size());
+  // Other pieces are small too while the link is congested.
+  const bool is_small_end = bytes.empty() || (bytes.size() < client::kFragmentMax && at_ >= file_.size());
+  if (begin < data_end_ || is_small_end || bytes.view() != client::zeros(bytes.size()).view())
+    co_return Piece{0, std::move(bytes)};
+  const auto data = (co_await file_.reader().find_data(file_.info().inode, file_.info().path, begin))
+                        .value_or(client::ChunkReader::Extent{file_.size(), file_.size()});
+  data_end_ = data.end;
+  if (data.begin < at_) co_return Piece{0, std::move(bytes)};
+  at_ = std::min(data.begin, file_.size());
+  (void)co_await file_.read_gapless(at_ - 1, 1);  // fails if the file has lost its end instead
+  file_.seek(at_);
+  co_return Piece{at_ - begin, {}};
+}
+
 Task<Moved> copy_local(std::string path, bool follow_links, Target& target, NewFile::Settings to,
                        ProgressSink& progress) {
   LocalSource source = co_await LocalSource::open(path, follow_links);
@@ -118,6 +143,52 @@ Task<> copy_content(Content& content, Target& target, NewFile::Settings to) {
   };
   ProgressSink unseen;
   (void)co_await copy_pieces(next, target, std::move(to), unseen);
+}
+
+Result<SmallSource> read_small(const Step& step, bool replace) {
+  Result<LocalSource> source = LocalSource::open(step.from, step.node.name.empty());
+  if (!source) return fail(std::move(source));
+  std::string all;
+  while (all.size() <= Filesystem::kSmallFile) {
+    Result<std::string> piece = source->read();
+    if (!piece) return fail(std::move(piece));
+    if (piece->empty()) break;
+    all += *piece;
+  }
+  SmallSource small{{step.to, Bytes::of(std::move(all)), {replace, source->attributes()}}, {}};
+  if (source->changed()) small.doubt = fmt::format("{} {}", step.from, kChangedWhileRead);
+  return small;
+}
+
+Task<Moved> upload_small(Target& target, ProgressSink& progress, std::vector<Step> steps, bool replace) {
+  Moved moved{.files = 0};
+  std::vector<Filesystem::SmallFile> files;
+  std::vector<std::pair<std::uint64_t, std::string>> sent;  // the size of each, and the doubt about it
+  for (const Step& step : steps) {
+    Result<SmallSource> small = read_small(step, replace);
+    if (!small) {
+      if (small.error().code == Code::cancelled) co_await fail(std::move(small));
+      moved.failures.push_back(std::move(small).error());
+      continue;
+    }
+    sent.emplace_back(small->file.bytes.size(), std::move(small->doubt));
+    files.push_back(std::move(small->file));
+  }
+  if (files.empty()) co_return moved;
+  std::vector<Result<>> stored = co_await target.store(std::move(files));
+  for (std::size_t i = 0; i < stored.size(); ++i) {
+    const auto& [size, doubt] = sent[i];
+    progress.add(size);
+    progress.add_file();
+    if (!stored[i]) {
+      moved.failures.push_back(std::move(stored[i]).error());
+      continue;
+    }
+    ++moved.files;
+    moved.bytes += size;
+    if (!doubt.empty()) moved.failures.push_back({Code::conflict, doubt, {{"this machine", "the file changed"}}});
+  }
+  co_return moved;
 }
 
 }  // namespace gfs::transfer

@@ -10,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "client_cli/client/transfer/restore_check.h"
 #include "client_cli/client/transfer/step_runner.h"
 #include "client_cli/client/transfer/step_spool.h"
 

@@ -30,6 +30,13 @@ struct Node {
   bool has_mtime(std::int64_t ms) const { return ms >= attributes.mtime_ms && ms <= attributes.mtime_ms + rounding_ms; }
 };
 
+// Whether two files or links count as equal without being read. Files are compared by size and modification time.
+bool same_content(const Node& source, const Node& there);
+// An attribute that the source does not have matches any value.
+bool same_attributes(const bus::Attributes& source, const bus::Attributes& there);
+// Whether a listing of a tree has the first relative path before the second.
+bool listed_before(std::string_view first, std::string_view second);
+
 class TreeCursor {
  public:
   explicit TreeCursor(std::string top) : top_(std::move(top)) {}
@@ -51,22 +58,22 @@ class TreeCursor {
 };
 using Tree = std::unique_ptr<TreeCursor>;
 
-// Whether `name` is below `directory`. Both are relative to the same top.
+class Host;
+// Opens a tree in the cluster. The cursor fails if the master returns a name that would lead out of it. `for_get`: the
+// attributes are those that this process can set on local files.
+Result<Tree> remote_tree(Host& host, const bus::FileInfo& top, bool for_get = false);
+// Returns the empty tree of a path that does not exist.
+Tree missing_remote_tree(Host& host, std::string top);
+
+// Whether `name` is below `directory`. Both are relative to the same top, or both are absolute.
 bool is_below(std::string_view name, std::string_view directory);
 inline bool is_at_or_below(std::string_view name, std::string_view top) { return name == top || is_below(name, top); }
 
-// Identifies the entries of a tree, to detect a change between the time it was listed and the time it is deleted. An
-// entry in the cluster is identified by its inode. A local entry is identified by its size and time, because file systems
-// such as exFAT have no stable inode numbers.
-class Fingerprint {
- public:
-  // `name` is relative to the top of the tree that is identified.
-  void add(std::string_view name, const Node& node);
-  std::uint64_t value() const { return value_; }
-
- private:
-  std::uint64_t value_ = 0;
-};
+// A fingerprint identifies the entries of a tree, to detect a change between its listing and its deletion. An entry in
+// the cluster is identified by its inode. A local entry is identified by its size and time, because file systems such as
+// exFAT have no stable inode numbers.
+// Returns `sum` with this entry added. `name` is relative to the top of the tree that is identified.
+std::uint64_t add_to_fingerprint(std::uint64_t sum, std::string_view name, const Node& node);
 
 // Returns the fingerprint of the current entry and everything below it, and moves past them.
 Result<std::uint64_t> take_fingerprint(TreeCursor& tree);

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::transfer {

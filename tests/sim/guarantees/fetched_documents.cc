@@ -9,7 +9,7 @@
 #include "client_cli/client/mirror/mirror.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
-#include "client_cli/client/transfer/target/disk_target.h"
+#include "client_cli/client/transfer/target/disk_tree.h"
 #include "tests/sim/guarantees/stage.h"
 
 namespace gfs::sim::guarantees {

@@ -4,7 +4,7 @@
 
 #include "client_cli/client/mirror/disk/mirror_disk.h"
 #include "client_cli/client/mirror/mirror.h"
-#include "client_cli/client/transfer/target/disk_target.h"
+#include "client_cli/client/transfer/target/disk_tree.h"
 #include "tests/sim/guarantees/fetched_documents.h"
 
 namespace gfs::sim::guarantees {

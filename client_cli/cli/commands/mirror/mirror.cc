@@ -20,8 +20,8 @@
 #include "client_cli/client/mirror/fetch/fetch_back.h"
 #include "client_cli/client/mirror/pairing.h"
 #include "client_cli/client/transfer/local/local_tree.h"
-#include "client_cli/client/transfer/target/cluster_target.h"
-#include "client_cli/client/transfer/target/disk_target.h"
+#include "client_cli/client/transfer/target/disk_tree.h"
+#include "client_cli/client/transfer/target/target.h"
 
 namespace gfs::cli {
 

@@ -79,8 +79,7 @@ Task<bool> DatabaseCopy::has_header_in_target(std::string name) {
 
 Task<bool> DatabaseCopy::has_companions(std::string name) {
   std::vector<Task<bool>> checks;
-  for (std::string& companion : companions_of(name))
-    checks.push_back(is_file_in(context_.target, std::move(companion)));
+  for (const std::string& companion : companions_of(name)) checks.push_back(is_file_in(context_.target, companion));
   co_return co_await is_any(std::move(checks));
 }
 
@@ -96,7 +95,7 @@ Task<Copied> DatabaseCopy::copy(Work work, std::uint64_t* rewritten) {
     if (!there || there->is_plain_file()) files.push_back({std::move(companion), std::move(there)});
   }
   for (File& file : files) file.is_damaged = co_await staging_.finds_damage(file.name, work);
-  if (context_.marker_file.marker.held && co_await is_newer_in_target(files)) co_return Copied::held;
+  if (context_.marker.held && co_await is_newer_in_target(files)) co_return Copied::held;
   if (co_await context_.is_from_lost_log(files.front().there)) co_return Copied::held;
   // A read fails if the writer removes or truncates the file meanwhile.
   Result<bool> captured = co_await capture(files, context_.source.path(parent_name(name))).outcome();
@@ -142,22 +141,20 @@ Task<> DatabaseCopy::capture_from_snapshot(Files& files) {
   }
   // The first attempt may have had the cost of a clone.
   const std::uint64_t rewritten = files.front().staged ? files.front().staged->rewritten : 0;
-  const Staging::Snapshot snapshot = co_await staging_.take_snapshot(parent_name(files.front().name), std::move(only));
-  Result<bool> captured = co_await capture(files, snapshot.path).outcome();
-  (void)co_await staging_.remove_snapshot().outcome();
-  if (!co_await std::move(captured))
-    co_await fail(Code::unavailable, "the copy of {} differs from its snapshot", context_.shown(files.front().name));
+  const auto again = [&](std::string snapshot) { return capture(files, std::move(snapshot)); };
+  co_await staging_.from_snapshot(files.front().name, std::move(only), again);
   if (files.front().staged) files.front().staged->rewritten = std::max(files.front().staged->rewritten, rewritten);
 }
 
 Task<> DatabaseCopy::install(const Files& files) {
   const File& main = files.front();
   std::vector<std::string> names;
+  int changes = 0;
   for (const File& file : files) {
-    if (is_copied_companion(file.name)) names.push_back(file.name);
+    if (!is_copied_companion(file.name)) continue;
+    names.push_back(file.name);
+    changes += file.changes() ? 1 : 0;
   }
-  const auto changes =
-      std::ranges::count_if(files, [](const File& file) { return is_copied_companion(file.name) && file.changes(); });
   if (changes > 0) co_await context_.kept.before_replacing(std::move(names), true);
   const Semaphore::Held turn = co_await context_.names_turn.take(1);
   const bool switches = main.there && main.changes() && changes > 1 && !MUTANT("database_switched_in_place");
@@ -169,16 +166,13 @@ Task<> DatabaseCopy::install(const Files& files) {
   // A new database gets its name last.
   for (const File& file : files | std::views::reverse) {
     if (!file.staged) continue;
-    if (!file.changes()) co_await context_.update_attributes(file.staged->entry, file.there, file.staged->description);
-    if (file.changes() && !switches) co_await install_one(file);
+    const Staged& staged = *file.staged;
+    if (!staged.is_new()) co_await context_.update_attributes(staged.entry, file.there, staged.description);
+    if (staged.is_new() && !switches)
+      co_await context_.target.replace(staged.copy, file.name, {staged.entry.incomplete, staged.similar});
   }
   if (!main.there) context_.totals.turnover.note_created();
   if (changes > 0) ++context_.totals.files;
-}
-
-Task<> DatabaseCopy::install_one(const File& file) {
-  CHECK(file.staged->is_new(), "only a finished part replaces a file of a database");
-  return context_.target.replace(file.staged->copy, file.name, {file.staged->entry.incomplete, file.staged->similar});
 }
 
 // An empty file stands for a companion that is gone, because a database ignores it.

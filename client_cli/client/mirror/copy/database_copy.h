@@ -54,7 +54,6 @@ class DatabaseCopy {
   Task<bool> capture(Files& files, std::string directory);
   Task<> capture_from_snapshot(Files& files);
   Task<> install(const Files& files);
-  Task<> install_one(const File& file);
   Task<> begin_switch(const Files& files);
 
   Context& context_;

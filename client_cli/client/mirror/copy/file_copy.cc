@@ -8,15 +8,8 @@
 
 namespace gfs::mirror {
 
-Task<Copied> FileCopy::copy(Work& work) {
-  Result<Copied> copied = co_await attempt(work).outcome();
-  if (!copied && is_lack_of_space(copied.error().code)) (void)co_await yield_space(work).outcome();
-  co_return std::move(copied);
-}
-
 Task<> FileCopy::yield_space(Work& work) {
-  if (co_await context_.target.find(part_name(work.name)))
-    co_await context_.kept.erase(part_name(work.name), Deletion::working);
+  co_await context_.kept.erase(part_name(work.name), Deletion::working);
   const std::uint64_t free = co_await context_.target.make_room(0);
   work.needs = free == UINT64_MAX ? 0 : free + 1;
   if (!open_copies_.has(work.name)) co_await open_copies_.drop("", Deletion::for_space);
@@ -41,7 +34,7 @@ Task<bool> FileCopy::can_fit(std::string name, ClusterFile& source, std::uint64_
   co_return true;
 }
 
-Task<Copied> FileCopy::attempt(Work& work) {
+Task<Copied> FileCopy::copy(Work& work) {
   const std::unique_ptr<ClusterFile> source = co_await context_.source.open(work.name);
   if (!source || source->info().appends) co_return Copied::compare_again;
   const bool open = source->info().incomplete;
@@ -85,20 +78,20 @@ Task<Copied> FileCopy::copy_ordinary(const Work& work, ClusterFile& source, std:
                                      std::uint64_t* rewritten) {
   const bool open = source.info().incomplete;
   // After a restore of the source, the target may have the only copy of the newer version.
-  if (context_.marker_file.marker.held && there && there->attributes.mtime_ms > source.info().mtime_ms)
-    co_return Copied::held;
+  if (context_.marker.held && there && there->attributes.mtime_ms > source.info().mtime_ms) co_return Copied::held;
   if (co_await context_.is_from_lost_log(there)) co_return Copied::held;
-  const Destination to = co_await choose_destination(work, source, there);
-  std::optional<Entry> base = to.there ? to.there : there;
+  const std::string place = co_await choose_place(work, source, there);
+  const std::optional<Entry> at_place = place == work.name ? there : co_await context_.target.find(place);
+  std::optional<Entry> base = at_place ? at_place : there;
   if (base && co_await staging_.finds_damage(base->name, work)) base.reset();
-  if (!base || base->name != to.place || !co_await update_in_place(work, source, *base)) {
+  if (!base || base->name != place || !co_await update_in_place(work, source, *base)) {
     if (!open && open_copies_.has(work.name)) co_await staging_.reuse(OpenCopies::place_of(work.name), work.name, true);
     const std::optional<Staged> staged = co_await stage(work.name, base, open);
     if (!staged || staged->entry.incomplete != open || staged->entry.log) co_return Copied::compare_again;
     if (staged->is_new()) {
-      if (to.there) co_await context_.kept.before_replacing({to.place});
-      Result<> replaced = co_await context_.target.replace(staged->copy, to.place, {open, staged->similar}).outcome();
-      if (to.place != work.name) open_copies_.note(work.name);
+      if (at_place) co_await context_.kept.before_replacing({place});
+      Result<> replaced = co_await context_.target.replace(staged->copy, place, {open, staged->similar}).outcome();
+      if (place != work.name) open_copies_.note(work.name);
       co_await std::move(replaced);
       if (!there) context_.totals.turnover.note_created();
       ++context_.totals.files;
@@ -109,22 +102,18 @@ Task<Copied> FileCopy::copy_ordinary(const Work& work, ClusterFile& source, std:
       co_await staging_.finish(*staged);
     }
   }
-  if (to.place == work.name) co_await open_copies_.drop(work.name);
+  if (place == work.name) co_await open_copies_.drop(work.name);
   co_return Copied::done;
 }
 
-Task<FileCopy::Destination> FileCopy::choose_destination(const Work& work, ClusterFile& source,
-                                                         std::optional<Entry> there) {
+Task<std::string> FileCopy::choose_place(const Work& work, ClusterFile& source, std::optional<Entry> there) {
   const bool has_whole_version = there && !there->incomplete && there->size > 0 && !MUTANT("open_file_replaces_whole");
   const bool copies_moment = context_.options.every > Duration::zero();
   const bool is_unchanged =
       there && work.doubt == Doubt::none && there->size == source.size() && there->has_mtime(source.info().mtime_ms);
-  if (!source.info().incomplete || !has_whole_version || copies_moment || is_unchanged)
-    co_return Destination{work.name, std::move(there)};
+  if (!source.info().incomplete || !has_whole_version || copies_moment || is_unchanged) co_return work.name;
   PROBE("a mirror copied an open file beside its whole version");
-  std::string place = co_await open_copies_.prepare(work.name);
-  there = co_await context_.target.find(place);
-  co_return Destination{std::move(place), std::move(there)};
+  co_return co_await open_copies_.prepare(work.name);
 }
 
 Task<bool> FileCopy::update_in_place(const Work& work, ClusterFile& source, const Entry& there) {
@@ -153,27 +142,16 @@ Task<bool> FileCopy::update_in_place(const Work& work, ClusterFile& source, cons
 
 Task<std::optional<Staged>> FileCopy::stage(std::string name, std::optional<Entry> base, bool open) {
   std::optional<Staged> staged = co_await staging_.fill(context_.source.path(name), name, base, open);
-  if (!staged || !staged->is_new()) co_return staged;
-  if (co_await staging_.verify(*staged, !open)) {
-    co_await staging_.finish(*staged);
-    co_return staged;
-  }
+  if (!staged || !staged->is_new() || co_await staging_.finish_if_verified(*staged, !open)) co_return staged;
   const std::optional<Entry> now = co_await context_.source.find(name);
   if (!now || !now->is_plain_file() || now->incomplete != open) co_return std::nullopt;
-  const Staging::Snapshot snapshot = co_await staging_.take_snapshot(name);
-  Result<std::optional<Staged>> again =
-      co_await stage_from_snapshot(snapshot.path, name, std::move(base), open).outcome();
-  (void)co_await staging_.remove_snapshot().outcome();
-  if (again && *again) (*again)->rewritten = std::max((*again)->rewritten, staged->rewritten);
-  co_return std::move(again);
-}
-
-Task<std::optional<Staged>> FileCopy::stage_from_snapshot(std::string path, std::string name, std::optional<Entry> base,
-                                                          bool open) {
-  std::optional<Staged> staged = co_await staging_.fill(std::move(path), name, std::move(base), open);
-  if (!staged || !co_await staging_.verify(*staged, true))
-    co_await fail(Code::unavailable, "the copy of {} differs from its snapshot", context_.shown(name));
-  if (staged->is_new()) co_await staging_.finish(*staged);
+  const std::uint64_t rewritten = staged->rewritten;
+  const auto fill_again = [&](std::string snapshot) -> Task<bool> {
+    staged = co_await staging_.fill(std::move(snapshot), name, base, open);
+    co_return staged&& co_await staging_.finish_if_verified(*staged, true);
+  };
+  co_await staging_.from_snapshot(name, {}, fill_again);
+  staged->rewritten = std::max(staged->rewritten, rewritten);
   co_return staged;
 }
 

@@ -22,28 +22,20 @@ class FileCopy {
 
   // Updates what `work` has to remember for its next attempt.
   Task<Copied> copy(Work& work);
+  // After a lack of space: frees what the copy has used, and notes how much space it lacked.
+  Task<> yield_space(Work& work);
 
  private:
-  // `there` is the entry at `place`, which is the name or its place among the open copies.
-  struct Destination {
-    std::string place;
-    std::optional<Entry> there;
-  };
-
-  Task<Copied> attempt(Work& work);
   Task<Copied> copy_ordinary(const Work& work, ClusterFile& source, std::optional<Entry> there,
                              std::uint64_t* rewritten);
-  Task<Destination> choose_destination(const Work& work, ClusterFile& source, std::optional<Entry> there);
+  // Returns the name of the file, or its place among the open copies.
+  Task<std::string> choose_place(const Work& work, ClusterFile& source, std::optional<Entry> there);
   // Returns false if the copy at the destination cannot be brought up to date in place.
   Task<bool> update_in_place(const Work& work, ClusterFile& source, const Entry& there);
   // Returns nothing if the source file is gone, or has been opened or closed.
   Task<std::optional<Staged>> stage(std::string name, std::optional<Entry> base, bool open);
-  Task<std::optional<Staged>> stage_from_snapshot(std::string path, std::string name, std::optional<Entry> base,
-                                                  bool open);
   // Returns false if a file would not fit even after the whole trash was purged for it.
   Task<bool> can_fit(std::string name, ClusterFile& source, std::uint64_t reusable);
-  // Frees what the copy has used, and notes how much space it lacked.
-  Task<> yield_space(Work& work);
 
   Context& context_;
   Staging& staging_;

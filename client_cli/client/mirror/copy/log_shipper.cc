@@ -7,7 +7,6 @@
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/log_copy.h"
-#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/whole/version_reader.h"
 
 namespace gfs::mirror {
@@ -93,7 +92,7 @@ Task<Copied> LogShipper::copy(Doubt doubt, bool is_damaged) {
 Task<> LogShipper::set_aside() {
   const std::string problem = context_.shown(name_) + " no longer continues its copy, and is copied again";
   co_await context_.check_source_unchanged();
-  if (source_->begin() == 0 && !context_.marker_file.marker.held) {
+  if (source_->begin() == 0 && !context_.marker.held) {
     context_.options.warn(problem + "; the old copy goes to the trash");
     co_return co_await context_.kept.erase(name_, Deletion::to_trash);
   }
@@ -170,7 +169,7 @@ Task<bool> LogShipper::ship() {
     if (piece.bytes.empty()) break;
     co_await check_source_has(end() - tail_.size(), tail_);
     co_await check_source_has(border_offset_, border_);
-    if (co_await read_revision() != revision_)
+    if (co_await read_revision() != revision_ || layout_.in_copy(piece.offset) < sink_->end())
       co_await fail(Code::unavailable, "{} was rewritten while it was copied", context_.shown(name_));
     if (piece.missed > 0 && end() > 0) {
       context_.totals.missed += piece.missed;
@@ -179,8 +178,6 @@ Task<bool> LogShipper::ship() {
     }
     co_await context_.throttle.pay(Throttle::Traffic::logs, piece.bytes.size());
     if (piece.offset % context_.chunk_size() == 0) tail_.clear();
-    if (layout_.in_copy(piece.offset) < sink_->end())
-      co_await fail(Code::unavailable, "{} was rewritten while it was copied", context_.shown(name_));
     co_await unless_sealed(sink_->append(layout_.in_copy(piece.offset), piece.bytes));
     tail_ += piece.bytes.view().substr(piece.bytes.size() - std::min(piece.bytes.size(), kLogTail));
     tail_.erase(0, tail_.size() - std::min(tail_.size(), kLogTail));

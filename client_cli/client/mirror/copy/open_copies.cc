@@ -10,7 +10,7 @@ Task<> OpenCopies::load() {
     }
   }
   for (const auto& [name, noted] : names_) context_.backlog.add(Lane::compare, {.name = name});
-  if (context_.marker_file.marker.restored && !names_.empty()) {
+  if (context_.marker.restored && !names_.empty()) {
     for (const auto& [name, noted] : names_) (void)co_await context_.kept.keep({place_of(name)});
     co_await context_.target.sync();
     names_.clear();
@@ -33,7 +33,7 @@ Task<> OpenCopies::drop(std::string name, Deletion how) {
   const auto below = names_.lower_bound(name.empty() ? name : name + "/");
   if (!has(name) && (below == names_.end() || !is_affected(*below))) co_return;
   co_await context_.check_source_unchanged();
-  if (how == Deletion::for_space && context_.marker_file.marker.held) co_return;  // they would only be kept
+  if (how == Deletion::for_space && context_.marker.held) co_return;  // they would only be kept
   const bool all = std::ranges::all_of(names_, is_affected);
   const std::uint64_t before = notes_;
   co_await context_.kept.erase(all ? kOpenName : place_of(name), how);

@@ -21,9 +21,8 @@ bool is_small_and_closed(const bus::FileInfo& info) {
 
 // Returns nothing if the file needs FileCopy.
 Task<std::optional<Filesystem::SmallFile>> SmallCopy::read(Work work, const transfer::PackedFiles* packed) {
-  std::optional<transfer::PackedFile> file;
-  if (const auto found = packed->find(context_.source.path(work.name)); found != packed->end()) file = found->second;
-  if (!file) file = co_await read_alone(work.name);
+  const auto found = packed->find(context_.source.path(work.name));
+  std::optional<transfer::PackedFile> file = found != packed->end() ? found->second : co_await read_alone(work.name);
   if (!file || !is_small_and_closed(file->info) || has_database_header(file->bytes.view())) co_return std::nullopt;
   const bus::Attributes attributes = context_.target.storable(entry_of(work.name, file->info));
   co_return Filesystem::SmallFile{work.name, std::move(file->bytes), {true, attributes}};
@@ -61,11 +60,8 @@ Task<> SmallCopy::read_and_store(std::vector<Work> batch) {
   paths.reserve(batch.size());
   for (const Work& work : batch) paths.push_back(context_.source.path(work.name));
   const transfer::PackedFiles packed = co_await transfer::read_packed(context_.source.filesystem(), std::move(paths));
-  Semaphore slots(kConcurrentReads);
-  std::vector<Task<std::optional<Filesystem::SmallFile>>> reads;
-  reads.reserve(batch.size());
-  for (const Work& work : batch) reads.push_back(with_slot(slots, read(work, &packed)));
-  std::vector<Result<std::optional<Filesystem::SmallFile>>> contents = co_await all_of(std::move(reads));
+  const auto read_one = [&](const Work& work) { return read(work, &packed); };
+  auto contents = co_await for_all<std::optional<Filesystem::SmallFile>>(batch, kConcurrentReads, read_one);
 
   std::vector<Filesystem::SmallFile> files;
   std::vector<Work> storing;
@@ -87,7 +83,8 @@ Task<> SmallCopy::read_and_store(std::vector<Work> batch) {
   }
   if (files.empty()) co_return;
   co_await context_.throttle.pay(Throttle::Traffic::files, bytes);
-  const Result<std::vector<Result<>>> stored = co_await store(std::move(files), std::move(replaced)).outcome();
+  const Result<> kept = co_await context_.kept.before_replacing(std::move(replaced)).outcome();
+  const auto stored = kept ? co_await context_.target.store(std::move(files)).outcome() : fail(kept.error());
   context_.totals.bytes += bytes;
   for (std::size_t i = 0; i < storing.size(); ++i) {
     Result<> result = stored ? (*stored)[i] : fail(stored.error());
@@ -98,12 +95,6 @@ Task<> SmallCopy::read_and_store(std::vector<Work> batch) {
       (void)co_await open_copies_.drop("", Deletion::for_space).outcome();
     context_.finish(std::move(storing[i]), result);
   }
-}
-
-Task<std::vector<Result<>>> SmallCopy::store(std::vector<Filesystem::SmallFile> files,
-                                             std::vector<std::string> replaced) {
-  co_await context_.kept.before_replacing(std::move(replaced));
-  co_return co_await context_.target.store(std::move(files));
 }
 
 }  // namespace gfs::mirror

@@ -22,7 +22,6 @@ class SmallCopy {
   Task<> read_and_store(std::vector<Work> batch);
   Task<std::optional<Filesystem::SmallFile>> read(Work work, const transfer::PackedFiles* packed);
   Task<std::optional<transfer::PackedFile>> read_alone(std::string name);
-  Task<std::vector<Result<>>> store(std::vector<Filesystem::SmallFile> files, std::vector<std::string> replaced);
 
   Context& context_;
   OpenCopies& open_copies_;

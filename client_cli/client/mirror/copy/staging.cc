@@ -18,26 +18,31 @@ constexpr std::uint32_t kFailuresBeforeCheck = 2;
 
 Task<std::optional<Staged>> Staging::fill(std::string path, std::string name, std::optional<Entry> base,
                                           bool may_grow) {
-  Target& target = context_.target;
   const std::unique_ptr<ClusterFile> source = co_await ClusterFile::open(context_.source.filesystem(), path);
   if (!source) co_return std::nullopt;
   Staged staged{std::move(path), entry_of(name, source->info()), part_name(name)};
   staged.entry.size = source->size();
-  staged.entry.attributes = target.storable(staged.entry);
-  if (base && base->size == source->size()) {
-    const std::unique_ptr<Content> old = co_await target.open(base->name, false);
-    if (old->size() == source->size() && co_await same_bytes(*source, *old, source->size(), context_.chunk_size())) {
-      staged.copy = base->name;
-      co_return co_await with_description(std::move(staged));
-    }
+  staged.entry.attributes = context_.target.storable(staged.entry);
+  if (base && base->size == source->size() && co_await has_bytes(base->name, *source, source->size())) {
+    staged.copy = base->name;
+  } else {
+    co_await prepare_parts();
+    const bool is_small = source->size() <= Filesystem::kSmallFile && !may_grow;
+    co_await (is_small ? store_small(*source, staged.copy) : fill_part(*source, staged, std::move(base)));
   }
-  co_await prepare_parts();
-  if (source->size() <= Filesystem::kSmallFile && !may_grow) {
-    co_await store_small(*source, staged.copy);
-    co_return co_await with_description(std::move(staged));
-  }
+  staged.description = co_await transfer::description_of(context_.source.filesystem(), staged.path, staged.entry);
+  co_return staged;
+}
+
+Task<bool> Staging::has_bytes(std::string name, ClusterFile& source, std::uint64_t size) {
+  const std::unique_ptr<Content> copy = co_await context_.target.open(std::move(name), false);
+  co_return copy->size() == size&& co_await same_bytes(source, *copy, size, context_.chunk_size());
+}
+
+Task<> Staging::fill_part(ClusterFile& source, Staged& staged, std::optional<Entry> base) {
+  Target& target = context_.target;
   // The clone only saves traffic. A log is of no use, because its gaps cannot be written to.
-  staged.similar = base && !base->log && base->size > Filesystem::kSmallFile && co_await shares_blocks(*source, *base);
+  staged.similar = base && !base->log && base->size > Filesystem::kSmallFile && co_await shares_blocks(source, *base);
   std::optional<Entry> part = co_await target.find(staged.copy);
   if (staged.similar && !part) {
     staged.rewritten = (co_await target.clone(base->name, staged.copy).outcome()).value_or(0);
@@ -45,17 +50,11 @@ Task<std::optional<Staged>> Staging::fill(std::string path, std::string name, st
   }
   staged.has_xattrs = part && part->has_xattrs;
   const std::unique_ptr<Content> content = co_await target.open(staged.copy, true);
-  const std::uint64_t touched = co_await patch(*source, *content);
+  const std::uint64_t touched = co_await patch(source, *content);
   co_await content->sync();
   // A write copies a shared chunk: in the target that of a clone, and in the source that of a snapshot.
-  const bool from_snapshot = staged.path != context_.source.path(name);
-  if (staged.similar && (target.has_chunks() || from_snapshot)) staged.rewritten += touched;
-  co_return co_await with_description(std::move(staged));
-}
-
-Task<Staged> Staging::with_description(Staged staged) {
-  staged.description = co_await transfer::description_of(context_.source.filesystem(), staged.path, staged.entry);
-  co_return staged;
+  if (staged.similar && (target.has_chunks() || staged.path != context_.source.path(staged.entry.name)))
+    staged.rewritten += touched;
 }
 
 Task<> Staging::store_small(ClusterFile& source, std::string part) {
@@ -64,8 +63,7 @@ Task<> Staging::store_small(ClusterFile& source, std::string part) {
   context_.totals.bytes += bytes.size();
   if (co_await context_.target.find(part)) co_await context_.kept.erase(part, Deletion::working);
   std::vector<Filesystem::SmallFile> files{{std::move(part), std::move(bytes), {.replace = true}}};
-  std::vector<Result<>> stored = co_await context_.target.store(std::move(files));
-  co_await std::move(stored.front());
+  co_await std::move((co_await context_.target.store(std::move(files))).front());
 }
 
 // The first and the last chunk that both files have stand for the whole.
@@ -88,8 +86,7 @@ Task<bool> Staging::verify(Staged staged, bool exact) {
   const std::unique_ptr<ClusterFile> now = co_await ClusterFile::open(context_.source.filesystem(), staged.path);
   if (!now || now->info().inode != entry.inode || now->info().incomplete != entry.incomplete) co_return false;
   if (exact ? now->size() != entry.size : now->size() < entry.size) co_return false;
-  const std::unique_ptr<Content> copy = co_await context_.target.open(staged.copy, false);
-  co_return copy->size() == entry.size&& co_await same_bytes(*now, *copy, entry.size, context_.chunk_size());
+  co_return co_await has_bytes(staged.copy, *now, entry.size);
 }
 
 Task<> Staging::finish(Staged staged) {
@@ -101,6 +98,12 @@ Task<> Staging::finish(Staged staged) {
   }
   staged.entry.name = staged.copy;
   co_await context_.target.set_attributes(std::move(staged.entry));
+}
+
+Task<bool> Staging::finish_if_verified(Staged staged, bool exact) {
+  if (!co_await verify(staged, exact)) co_return false;
+  if (staged.is_new()) co_await finish(std::move(staged));
+  co_return true;
 }
 
 Task<bool> Staging::extend(ClusterFile& source, Entry there, bool thorough) {
@@ -119,10 +122,8 @@ Task<bool> Staging::extend(ClusterFile& source, Entry there, bool thorough) {
   for (std::uint64_t at = end; at < source.size();) {
     const std::uint64_t size = std::min(context_.throttle.piece() - at % kBlock, source.size() - at);
     Bytes bytes = co_await source.read(at, size);
-    if (at + size == source.size() || !transfer::is_zero(bytes.view())) {
-      co_await context_.throttle.pay(Throttle::Traffic::files, size);
+    if (at + size == source.size() || !transfer::is_zero(bytes.view()))
       co_await send(*copy, at, std::move(bytes), co_await context_.throttle.reserve(size));
-    }
     at += size;
   }
   co_await copy->sync();
@@ -162,7 +163,6 @@ Task<std::uint64_t> Staging::patch(ClusterFile& source, Content& part) {
         continue;
       }
       has_written = true;
-      co_await context_.throttle.pay(Throttle::Traffic::files, bytes.size());
       std::unique_ptr<Throttle::Slot> slot = co_await context_.throttle.reserve(bytes.size());
       writes.spawn(send(part, chunk + at, std::move(bytes), std::move(slot)), [&failed](Result<> done) {
         if (!done && !failed) failed = std::move(done).error();
@@ -182,16 +182,20 @@ Task<> Staging::send(Content& part, std::uint64_t offset, Bytes bytes, std::uniq
   slot->acknowledged(context_.executor.now() - start);
 }
 
-Task<Staging::Snapshot> Staging::take_snapshot(std::string name, std::vector<std::string> only) {
+Task<> Staging::from_snapshot(std::string name, std::vector<std::string> only,
+                              std::function<Task<bool>(std::string)> copy) {
   PROBE("a mirror copied a file from its snapshot");
-  Snapshot snapshot{co_await snapshot_turn_.take(1), {}};
+  const Semaphore::Held turn = co_await snapshot_turn_.take(1);
   untidy_ = true;
   co_await remove_snapshot();
-  bus::CreateSnapshot ask{.source = context_.source.path(name),
+  bus::CreateSnapshot ask{.source = context_.source.path(only.empty() ? name : parent_name(name)),
                           .target = file_snapshot_name(context_.options.name),
                           .only = std::move(only)};
-  snapshot.path = (co_await client::create_snapshot(context_.source.filesystem(), std::move(ask))).info.path;
-  co_return snapshot;
+  std::string path = (co_await client::create_snapshot(context_.source.filesystem(), std::move(ask))).info.path;
+  Result<bool> verified = co_await copy(std::move(path)).outcome();
+  (void)co_await remove_snapshot().outcome();
+  if (!co_await std::move(verified))
+    co_await fail(Code::unavailable, "the copy of {} differs from its snapshot", context_.shown(name));
 }
 
 Task<> Staging::remove_snapshot() {

@@ -33,17 +33,14 @@ class Staging {
   Task<bool> verify(Staged staged, bool exact);
   // Gives a part the attributes of its source.
   Task<> finish(Staged staged);
+  Task<bool> finish_if_verified(Staged staged, bool exact);
   // Appends what the source has beyond the end of the incomplete copy `there`. Returns false, and changes nothing, if that
   // is not the start of the source. Only its ends are compared, unless `thorough`.
   Task<bool> extend(ClusterFile& source, Entry there, bool thorough);
 
-  // A named snapshot of a file, or of some files of a directory. Only one exists at a time.
-  struct Snapshot {
-    Semaphore::Held turn;
-    std::string path;
-  };
-  Task<Snapshot> take_snapshot(std::string name, std::vector<std::string> only = {});
-  Task<> remove_snapshot();
+  // Gives `copy` the path of a snapshot of the file, or of its directory with `only` these names. `copy` returns whether
+  // it has verified its result. Only one snapshot exists at a time.
+  Task<> from_snapshot(std::string name, std::vector<std::string> only, std::function<Task<bool>(std::string)> copy);
 
   // Whether a file of the target cannot be read, although the target works.
   Task<bool> is_damaged(std::string name);
@@ -57,13 +54,15 @@ class Staging {
   Task<> clean_up();
 
  private:
-  Task<Staged> with_description(Staged staged);
+  Task<bool> has_bytes(std::string name, ClusterFile& source, std::uint64_t size);
+  Task<> fill_part(ClusterFile& source, Staged& staged, std::optional<Entry> base);
   Task<bool> shares_blocks(ClusterFile& source, const Entry& base);
   // Makes the part equal to the source. Returns the size of the existing chunks that it has written to.
   Task<std::uint64_t> patch(ClusterFile& source, Content& part);
   Task<> send(Content& part, std::uint64_t offset, Bytes bytes, std::unique_ptr<Throttle::Slot> slot);
   Task<> store_small(ClusterFile& source, std::string part);
   Task<> hash_all(std::string name);
+  Task<> remove_snapshot();
 
   Context& context_;
   bool untidy_ = true;

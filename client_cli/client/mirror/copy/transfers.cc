@@ -4,13 +4,6 @@
 
 namespace gfs::mirror {
 
-namespace {
-
-constexpr std::size_t kConcurrentFiles = 4;
-constexpr std::size_t kConcurrentLogs = 8;
-
-}  // namespace
-
 Task<> Transfers::run() {
   while (true) {
     if (context_.online) {
@@ -22,6 +15,8 @@ Task<> Transfers::run() {
 }
 
 void Transfers::start(Lane lane) {
+  constexpr std::size_t kConcurrentFiles = 4;
+  constexpr std::size_t kConcurrentLogs = 8;
   const auto is_copying = [lane](const auto& one) { return one.second.lane == lane && one.second.followed == nullptr; };
   const auto copying = static_cast<std::size_t>(std::ranges::count_if(active_, is_copying));
   const std::size_t most = lane == Lane::log ? kConcurrentLogs : kConcurrentFiles;
@@ -42,6 +37,7 @@ void Transfers::start(Lane lane) {
 
 Task<> Transfers::copy_file(Work work) {
   const Result<Copied> copied = co_await copiers_.files.copy(work).outcome();
+  if (!copied && is_lack_of_space(copied.error().code)) (void)co_await copiers_.files.yield_space(work).outcome();
   conclude(work, copied);
 }
 

@@ -5,10 +5,21 @@
 
 #include <map>
 
-#include "client_cli/client/mirror/copy/copiers.h"
+#include "client_cli/client/mirror/copy/file_copy.h"
 #include "client_cli/client/mirror/copy/log_shipper.h"
+#include "client_cli/client/mirror/copy/small_copy.h"
 
 namespace gfs::mirror {
+
+// The parts that copy the contents of files other than logs. Owned by Run.
+struct Copiers {
+  Context& context;
+  Staging staging{context};
+  OpenCopies open_copies{context};
+  DatabaseCopy databases{context, staging};
+  SmallCopy small{context, open_copies};
+  FileCopy files{context, staging, databases, open_copies};
+};
 
 class Transfers {
  public:

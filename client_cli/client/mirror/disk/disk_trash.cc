@@ -168,8 +168,7 @@ std::optional<std::uint64_t> DiskTrash::purge_oldest(std::uint64_t bytes) {
     if (transfer::DiskTree().discard(oldest_.front().second)) freed = freed.value_or(0) + size;
   }
   // Btrfs releases the space only with its next transaction.
-  const int number = freed ? ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-  if (number >= 0) (void)transfer::SparseFile(number, directory_).sync_file_system();
+  if (freed) (void)::syncfs(Descriptor(::open(directory_.c_str(), O_RDONLY | O_CLOEXEC), directory_).number());
   return freed;
 }
 

@@ -257,11 +257,10 @@ Result<> MirrorDisk::sync(Clocks now) {
   // A mark for the marker shows that the copies have no modes, also on a read-only mount or in a copy of the disk.
   if (const std::string mark = mark_of(join(top_, kMarkerName)); lacks_modes() && ::access(mark.c_str(), F_OK) != 0)
     (void)create_mark(mark);
-  const int number = ::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (number < 0) return fail(local_error(top_, errno));
-  const transfer::SparseFile top(number, top_);
-  Result<> synced = top.sync_file_system();
-  if (synced && !transfer::syncs_as_a_whole(number)) synced = sync_names();
+  const Descriptor top(::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), top_);
+  if (top.number() < 0) return fail(local_error(top_, errno));
+  Result<> synced = transfer::checked(top_, ::syncfs(top.number()));
+  if (synced && !transfer::syncs_as_a_whole(top.number())) synced = sync_names();
   used_directories_.clear();
   renamed_.clear();
   pinned_mount_.reset();

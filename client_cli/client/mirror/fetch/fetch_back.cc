@@ -11,11 +11,8 @@
 #include "client_cli/client/mirror/copy/database_copy.h"
 #include "client_cli/client/mirror/fetch/version_choice.h"
 #include "client_cli/client/operations/files_at_risk.h"
-#include "client_cli/client/transfer/file_policy.h"
+#include "client_cli/client/transfer/bring_back.h"
 #include "client_cli/client/transfer/jobs.h"
-#include "client_cli/client/transfer/restore_check.h"
-#include "client_cli/client/transfer/size_limits.h"
-#include "client_cli/client/transfer/target/cluster_target.h"
 #include "client_cli/client/transfer/target/descriptions.h"
 #include "client_cli/client/transfer/transfer.h"
 
@@ -23,6 +20,7 @@ namespace gfs::mirror {
 
 namespace {
 
+constexpr std::int64_t kKeep = bus::Attributes::kKeep;
 constexpr std::size_t kSortedMax = 1 << 19;  // files, of about 100 bytes each
 
 bool is_below_any(const std::string& name, const std::set<std::string>& directories) {
@@ -120,12 +118,7 @@ class KeptDirectory {
 class FetchBack {
  public:
   FetchBack(const Options& options, Filesystem& source, Target& target, Totals& totals)
-      : options_(options),
-        source_(source, options.source),
-        into_(transfer::cluster_target(source, options.source)),
-        cluster_(transfer::cluster_target(source, "")),
-        from_(target),
-        totals_(totals) {}
+      : options_(options), filesystem_(source), from_(target), totals_(totals) {}
 
   Task<> run() {
     const std::optional<Entry> marker = co_await from_.find(kMarkerName);
@@ -135,23 +128,29 @@ class FetchBack {
       co_await fail(Code::refused,
                     "the update of a database was interrupted; first move the files in {} to their places", kNextName);
     }
-    co_await restore_check_.run(source_.filesystem());
+    co_await restore_check_.run(filesystem_);
     into_->require_epoch(restore_check_.epoch());
     cluster_->require_epoch(restore_check_.epoch());
     co_await into_->prepare();
     co_await into_->make_directory({kPartsName});
     co_await history_.begin(from_);
     if (history_.standing(Origin::backup) == Standing::ahead) co_await name_moved_files();
-    co_await find_groups();
+    Result<bus::ListGroups::Reply> listed = co_await filesystem_.groups().outcome();
+    if (listed) groups_ = std::move(listed->groups);
     includes_open_ = history_.restored_ms() != 0 && co_await from_.find(kOpenName);
     co_await kept_.begin();
-    for (client::Pages<Page> pages(std::bind_front(&FetchBack::list_copies, this)); pages.more();) {
-      std::vector<Entry> entries = co_await pages.next();
-      std::erase_if(entries, [](const Entry& entry) { return is_reserved(entry.name) || entry.name == kLostAndFound; });
-      co_await fetch_page(std::move(entries), false);
-      if (!pages.more() || waiting_ >= kSortedMax) co_await fetch_limited();
-    }
-    co_await restore_check_.run(source_.filesystem());
+    Page page;
+    do {
+      page = co_await from_.list("", page.next);
+      for (const std::string& why : page.unreadable) {
+        if (!why.starts_with(fmt::format("{}/{}:", options_.target, kLostAndFound)))
+          note_failure("cannot fetch " + why);
+      }
+      std::erase_if(page.entries, [](const Entry& one) { return is_reserved(one.name) || one.name == kLostAndFound; });
+      co_await fetch_page(std::move(page.entries), false);
+      if (page.next.empty() || waiting_ >= kSortedMax) co_await fetch_limited();
+    } while (!page.next.empty());
+    co_await restore_check_.run(filesystem_);
     co_await into_->discard(kPartsName);
     co_await kept_.remove_if_empty();
     co_await name_unreadable_files();
@@ -172,14 +171,9 @@ class FetchBack {
 
   using Winner = Verdict::Winner;
 
-  Task<Page> list_copies(std::string after) {
-    Page page = co_await from_.list("", std::move(after));
-    for (const std::string& why : page.unreadable) {
-      if (why.starts_with(fmt::format("{}/{}:", options_.target, kLostAndFound))) continue;
-      options_.warn("cannot fetch " + why);
-      ++totals_.failed;
-    }
-    co_return page;
+  void note_failure(const std::string& text) {
+    options_.warn(text);
+    ++totals_.failed;
   }
 
   Task<> name_moved_files() {
@@ -201,27 +195,20 @@ class FetchBack {
   Task<> name_unreadable_files() {
     client::FilesAtRisk files(options_.source, client::FilesAtRisk::Risk::unreadable);
     while (true) {
-      auto next = co_await files.next(source_.filesystem()).outcome();
+      auto next = co_await files.next(filesystem_).outcome();
       if (!next && next.error().code == Code::wrong_version) co_return;
       const std::optional<bus::FileInfo> file = co_await std::move(next);
       if (!file) co_return;
       if (!co_await from_.find(std::string(transfer::below(options_.source, file->path)))) continue;
-      options_.warn(fmt::format("{} cannot be read; if its data is lost, remove it and fetch again", file->path));
-      ++totals_.failed;
+      note_failure(fmt::format("{} cannot be read; if its data is lost, remove it and fetch again", file->path));
     }
-  }
-
-  Task<> find_groups() {
-    Result<bus::ListGroups::Reply> listed = co_await source_.filesystem().groups().outcome();
-    if (listed) groups_ = std::move(listed->groups);
-    if (!listed) groups_ = {{.path = options_.source}};  // a restricted key cannot list them
   }
 
   // A fetched file is a new one, so its jobs have new ids.
   void warn_of_groups(const std::string& name) {
     const std::string path = source_.path(name);
     std::erase_if(groups_, [&](const bus::ListGroups::Group& group) {
-      if (group.path.empty() || (group.path != "/" && !is_at_or_below(path, group.path))) return false;
+      if (group.path.empty() || !is_at_or_below(path, group.path)) return false;
       options_.warn(fmt::format("{} of {} gets new jobs for what is fetched there, and may store second results",
                                 group.name.empty() ? "any consumer group" : "the consumer group " + group.name,
                                 group.path));
@@ -237,10 +224,6 @@ class FetchBack {
     if (copy.is_directory()) revived_.insert(copy.name);
     options_.warn(fmt::format("bringing back {}, which was moved or removed after this mirror had copied it",
                               source_.path(copy.name)));
-  }
-
-  static WallMs order_of(const Entry& copy) {
-    return copy.written_ms != 0 ? copy.written_ms : std::max<WallMs>(copy.attributes.mtime_ms, 1);
   }
 
   // Returns whether a size limit applies, so that the file waits for fetch_limited().
@@ -286,7 +269,7 @@ class FetchBack {
       if (outage || entries[number].is_directory() != directories) co_return;
       Result<> done = co_await fetch_within_quota(entries[number], fit).outcome();
       // Older files have to expire first.
-      Executor& executor = source_.filesystem().executor();
+      Executor& executor = filesystem_.executor();
       while (fit && !done && done.error().code == Code::quota_exceeded && executor.now() < last_progress_ + 1min) {
         co_await executor.sleep(2s);
         done = co_await fetch_within_quota(entries[number], fit).outcome();
@@ -295,11 +278,10 @@ class FetchBack {
       if (done) co_return;
       if (client::is_temporary(done.error().code) && !co_await source_.find("").outcome()) outage = done.error();
       if (!outage) {
-        const Result<> intact = co_await restore_check_.run(source_.filesystem()).outcome();
+        const Result<> intact = co_await restore_check_.run(filesystem_).outcome();
         if (!intact) outage = intact.error();
       }
-      options_.warn(fmt::format("cannot fetch {}: {}", source_.path(entries[number].name), done.error().message));
-      ++totals_.failed;
+      note_failure(fmt::format("cannot fetch {}: {}", source_.path(entries[number].name), done.error().message));
     };
     co_await transfer::for_each(entries.size(), 1, [&](std::size_t number) { return fetch_one(number, true); });
     co_await transfer::for_each(entries.size(), transfer::kInFlight,
@@ -329,11 +311,9 @@ class FetchBack {
       if (present) co_return co_await fetch_access(std::move(copy), *present);
       co_return co_await fetch_directory(std::move(copy));
     }
-    if (copy.is_plain_file()) {
-      if (const std::optional<std::string> main = main_file_of(copy.name); main && co_await is_database(*main))
-        co_return;
-      if (!present && !fits && co_await defer_if_limited(copy)) co_return;
-    }
+    const std::optional<std::string> main = main_file_of(copy.name);
+    if (copy.is_plain_file() && main && co_await is_database(*main)) co_return;
+    if (copy.is_plain_file() && !present && !fits && co_await defer_if_limited(copy)) co_return;
     const FileVersion theirs = co_await copy_of(copy);
     FileVersion ours{copy.name, present ? std::vector{*present} : std::vector<Entry>()};
     if (theirs.is_database) ours = co_await FileVersion::in(*into_, copy.name, true);
@@ -425,7 +405,7 @@ class FetchBack {
     const std::string path = source_.path(present.name);
     transfer::FilePolicy policy;
     if (present.main().is_plain_file()) {
-      policy = co_await transfer::FilePolicy::of(source_.filesystem(), source_.path(present.main().name));
+      policy = co_await transfer::FilePolicy::of(filesystem_, source_.path(present.main().name));
       for (Entry& file : copy.files) inherit_access(file, present.main());
     }
     std::string said = verdict.why.empty() ? "" : fmt::format("replacing {}: {}", path, verdict.why);
@@ -448,7 +428,7 @@ class FetchBack {
                           is_undecided ? "may have later writes than its copy, so that version" : "as it was", place);
     }
     if (!said.empty()) options_.warn(said);
-    if (present.main().is_plain_file()) co_await policy.apply(source_.filesystem(), path);
+    if (present.main().is_plain_file()) co_await policy.apply(filesystem_, path);
   }
 
   // The link only points to the version, so a quota may refuse it.
@@ -486,7 +466,6 @@ class FetchBack {
 
   // What the mirror could not store stays as it is in the source.
   void inherit_access(Entry& copy, const Entry& present) const {
-    constexpr std::int64_t kKeep = bus::Attributes::kKeep;
     const bool lacks_modes = present.attributes.mode != kKeep && from_.storable(present).mode == kKeep;
     if (lacks_modes) copy.attributes.mode = present.attributes.mode;
     if (from_.has_chunks() || (of_mirror_.uid == 0 && !lacks_modes)) return;  // only root can chown
@@ -496,7 +475,6 @@ class FetchBack {
 
   Task<> fetch_access(Entry copy, Entry present) {
     present.incomplete = copy.incomplete;
-    constexpr std::int64_t kKeep = bus::Attributes::kKeep;
     // A mirror that cannot store a value leaves its own there.
     const auto changed = [](std::int64_t copied, std::int64_t ours, std::int64_t unstored) {
       return copied == ours || copied == unstored ? kKeep : copied;
@@ -560,8 +538,10 @@ class FetchBack {
   }
 
   const Options& options_;
-  ClusterTree source_;
-  const std::unique_ptr<Target> into_, cluster_;  // the latter takes whole paths
+  Filesystem& filesystem_;
+  ClusterTree source_{filesystem_, options_.source};
+  const std::unique_ptr<Target> into_ = transfer::cluster_target(filesystem_, options_.source);
+  const std::unique_ptr<Target> cluster_ = transfer::cluster_target(filesystem_, "");
   Target& from_;
   Totals& totals_;
   transfer::RestoreCheck restore_check_;
@@ -569,10 +549,11 @@ class FetchBack {
   SourceHistory history_{source_, *into_};
   VersionChoice choice_{source_, *into_, from_, history_};
   bool includes_open_ = false;
-  KeptDirectory kept_{options_, source_.filesystem(), *cluster_};
+  KeptDirectory kept_{options_, filesystem_, *cluster_};
   Semaphore running_{transfer::kInFlight};
-  std::vector<bus::ListGroups::Group> groups_;  // of which it has not warned yet
-  transfer::SizeLimits limits_{source_.filesystem()};
+  std::vector<bus::ListGroups::Group> groups_{
+      {.path = options_.source}};  // not yet warned of; a limited key lists none
+  transfer::SizeLimits limits_{filesystem_};
   std::map<std::string, std::vector<Limited>> limited_;  // by the directory that has the limit
   std::set<std::string> unusable_, revived_;             // directories
   std::size_t waiting_ = 0;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <sstream>
 
-#include "client_cli/client/mirror/state/surviving_writes.h"
 #include "client_cli/client/subscriber.h"
 
 namespace gfs::mirror {
@@ -39,7 +38,7 @@ Task<> SourceHistory::note_missing_order() {
 }
 
 bool SourceHistory::has_order(const Entry& present) const {
-  const WallMs substitute = order().as_fetched(std::max<WallMs>(present.attributes.mtime_ms, 1));
+  const WallMs substitute = order().as_fetched(order_of({.attributes = present.attributes}));
   return present.written_ms != 0 && !(lacks_orders_ && present.written_ms == substitute);
 }
 

@@ -7,7 +7,6 @@
 
 #include "base/restored_order.h"
 #include "client_cli/client/mirror/state/marker.h"
-#include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {
 
@@ -22,10 +21,15 @@ enum class Origin : std::uint8_t {
 // The mirror's position in the lost log, compared with that of the backup or of the mirrors that were fetched before.
 enum class Standing : std::uint8_t { unknown, behind, ahead };
 
+// The mtime stands in for a missing order.
+inline WallMs order_of(const transfer::Node& copy) {
+  return copy.written_ms != 0 ? copy.written_ms : std::max<WallMs>(copy.attributes.mtime_ms, 1);
+}
+
 class SourceHistory {
  public:
   // `into` writes to the source.
-  SourceHistory(transfer::ClusterTree& source, Target& into) : source_(source), into_(into) {}
+  SourceHistory(ClusterTree& source, Target& into) : source_(source), into_(into) {}
 
   // Also records the mirror's position in the source.
   Task<> begin(Target& mirror);
@@ -47,7 +51,7 @@ class SourceHistory {
   Standing compare_with(bus::EventPosition done, bus::EventPosition read) const;
   Task<> read_events();
 
-  transfer::ClusterTree& source_;
+  ClusterTree& source_;
   Target& into_;
   Marker marker_;
   std::string positions_;      // as kFetchesKey has them

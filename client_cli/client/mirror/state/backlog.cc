@@ -1,11 +1,11 @@
 #include "client_cli/client/mirror/state/backlog.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "client_cli/client/mirror/state/names.h"
-#include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {
 
@@ -179,21 +179,17 @@ void Backlog::defer(Work work, Duration delay) {
 }
 
 void Backlog::release_held() {
-  for (Queue& lane : lanes_) {
-    for (auto& [name, work] : lane) {
-      if (std::exchange(work.held, false)) work.not_before = {};
-    }
+  for (auto& [name, work] : lanes_ | std::views::join) {
+    if (std::exchange(work.held, false)) work.not_before = {};
   }
   wake();
 }
 
 void Backlog::hurry() {
-  for (Queue& lane : lanes_) {
-    for (auto& [name, work] : lane) {
-      if (work.held) continue;
-      work.not_before = {};
-      work.failures = 0;
-    }
+  for (auto& [name, work] : lanes_ | std::views::join) {
+    if (work.held) continue;
+    work.not_before = {};
+    work.failures = 0;
   }
   wake();
 }
@@ -257,9 +253,7 @@ Backlog::Summary Backlog::summary() const {
     summary.lacks_space = summary.lacks_space || work.lacks_space;
     if (summary.problem.empty()) summary.problem = work.problem;
   };
-  for (const Queue& lane : lanes_) {
-    for (const auto& [name, work] : lane) count(work);
-  }
+  for (const auto& [name, work] : lanes_ | std::views::join) count(work);
   for (const auto& [id, work] : running_) count(work);
   return summary;
 }
@@ -267,9 +261,7 @@ Backlog::Summary Backlog::summary() const {
 bool Backlog::empty() const { return running_.empty() && std::ranges::all_of(lanes_, std::ranges::empty); }
 
 bool Backlog::is_idle() const {
-  const auto is_postponed = [](const auto& one) { return one.second.postponed; };
-  return running_.empty() &&
-         std::ranges::all_of(lanes_, [&](const Queue& lane) { return std::ranges::all_of(lane, is_postponed); });
+  return running_.empty() && std::ranges::all_of(lanes_ | std::views::join | std::views::values, &Work::postponed);
 }
 
 bool Backlog::is_waiting(Lane lane, const std::string& name) const {

@@ -1,24 +1,26 @@
 #include "client_cli/client/mirror/state/context.h"
 
+#include "base/restored_order.h"
 #include "client_cli/client/filesystem_parts.h"
-#include "client_cli/client/mirror/state/surviving_writes.h"
-#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/target/descriptions.h"
 
 namespace gfs::mirror {
 
 using transfer::kDescription;
 
+bool predates_writes(const Entry& copy, const Entry& present, WallMs restored_ms) {
+  const WallMs mtime = present.attributes.mtime_ms;
+  return RestoredOrder(restored_ms).is_of_lost_log(present.written_ms) && !copy.incomplete && !copy.log &&
+         !present.log && (copy.has_mtime(mtime) || copy.has_mtime(mtime - bus::kLostOverwriteMs));
+}
+
 Task<> Context::check_source_unchanged() const {
-  ClusterTree live(source.filesystem(), options.source);
   const std::optional<Entry> top = co_await live.find("");
-  const Marker& marker = marker_file.marker;
   if (!top || top->inode.value != marker.inode || (co_await live.position()).epoch != marker.source_epoch)
     co_await fail(Code::unavailable, "the source was restored or replaced");
 }
 
 Task<WallMs> Context::restored_behind_target() const {
-  const Marker& marker = marker_file.marker;
   if (!marker.restored) co_return 0;
   const bus::ListCursors::Reply log = co_await source.filesystem().cursors();
   co_return marker.done.epoch == log.restored_to.epoch&& marker.done > log.restored_to ? log.restored_ms : 0;
@@ -28,7 +30,6 @@ Task<bool> Context::is_from_lost_log(std::optional<Entry> copy) const {
   if (!copy || copy->incomplete) co_return false;
   const WallMs restored_ms = co_await restored_behind_target();
   if (restored_ms == 0) co_return false;
-  ClusterTree live(source.filesystem(), options.source);
   const std::optional<Entry> present = co_await live.find(copy->name);
   co_return present && present->written_ms < restored_ms && !transfer::same_content(*present, *copy) &&
       !predates_writes(*copy, *present, restored_ms);
@@ -41,7 +42,6 @@ Task<bool> Context::awaits_fetch(Entry wanted, std::optional<Entry> there) const
     co_return false;
   const WallMs restored_ms = co_await restored_behind_target();
   if (restored_ms == 0 || wanted.written_ms >= restored_ms) co_return false;
-  ClusterTree live(source.filesystem(), options.source);
   if ((co_await live.xattrs(""))[kFetchesKey].starts_with(std::to_string(restored_ms))) co_return false;
   // A file keeps its ctime when its directory moves, so a new name shows only further up.
   for (std::string name = wanted.name; !name.empty(); name = there ? "" : parent_name(name)) {
@@ -69,7 +69,7 @@ Task<> Context::update_attributes(Entry wanted, std::optional<Entry> there, std:
   // A cluster counts that as a change, and drops the description.
   if (was_closed && !description.empty()) co_await copy_xattrs(xattrs, wanted.name, description);
   const WallMs order = wanted.attributes.written_ms;
-  const bool records_order = there && order != 0 && there->written_ms != order && !marker_file.marker.restored;
+  const bool records_order = there && order != 0 && there->written_ms != order && !marker.restored;
   if (was_closed || records_order ||
       !transfer::same_attributes(wanted.attributes, there ? there->attributes : bus::Attributes()))
     co_await target.set_attributes(std::move(wanted));
@@ -84,7 +84,7 @@ Task<> Context::update_unread(Entry wanted, Entry there) {
 bool Context::has_other_order(const Entry& wanted, const Entry& there) const {
   const WallMs order = target.storable(wanted).written_ms;
   const bool fits = !target.has_chunks() || order <= std::max(executor.wall_now(), there.written_ms);
-  return order != 0 && there.written_ms != 0 && there.written_ms != order && fits && !marker_file.marker.restored;
+  return order != 0 && there.written_ms != 0 && there.written_ms != order && fits && !marker.restored;
 }
 
 bool Context::is_current(const Entry& wanted, const Entry& there, Doubt doubt) const {

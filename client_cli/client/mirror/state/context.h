@@ -9,13 +9,8 @@
 #include "client_cli/client/mirror/state/marker.h"
 #include "client_cli/client/mirror/state/throttle.h"
 #include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {
-
-using transfer::ClusterFile;
-using transfer::ClusterTree;
-using transfer::entry_of;
 
 // How an attempt to copy a file has ended.
 enum class Copied : std::uint8_t {
@@ -74,6 +69,8 @@ struct Context {
   Target& target;
   MarkerFile& marker_file;
   Totals& totals;
+  mutable ClusterTree live{source.filesystem(), options.source};  // never the snapshot
+  Marker& marker = marker_file.marker;
   Backlog backlog{executor, options.backlog_bytes};
   Throttle throttle{executor, options.rate};
   KeptVersions kept{*this};
@@ -81,15 +78,23 @@ struct Context {
   bool online = true;       // no new work starts while the target does not respond
 };
 
+// Whether a file of the restored source was written in place after its backup, and the copy is the backup's version.
+bool predates_writes(const Entry& copy, const Entry& present, WallMs restored_ms);
+
 // Runs a task once a slot is free.
 template <class T>
 Task<T> with_slot(Semaphore& slots, Task<T> task) {
   const Semaphore::Held slot = co_await slots.take(1);
-  if constexpr (std::is_void_v<T>) {
-    co_await std::move(task);
-  } else {
-    co_return co_await std::move(task);
-  }
+  co_return co_await std::move(task);
+}
+
+// Runs `step` for each piece of work, at most `limit` at a time. The results have the order of the batch.
+template <class T, class Step>
+Task<std::vector<Result<T>>> for_all(const std::vector<Work>& batch, std::size_t limit, Step step) {
+  Semaphore slots(limit);
+  std::vector<Task<T>> tasks;
+  for (const Work& work : batch) tasks.push_back(with_slot(slots, step(work)));
+  co_return co_await all_of(std::move(tasks));
 }
 
 }  // namespace gfs::mirror

@@ -4,7 +4,6 @@
 #include <tuple>
 
 #include "client_cli/client/cluster/retry_policy.h"
-#include "client_cli/client/transfer/comparison.h"
 
 namespace gfs::mirror {
 
@@ -94,8 +93,7 @@ Task<> MarkerFile::save() {
   for_each_field(marker, [&json](const char* name, const auto& value) { json[name] = value; });
   json["allowed"] = marker.allowed.text();
   std::vector<Filesystem::SmallFile> files{{kMarkerName, Bytes::of(json_line(json) + "\n"), {.replace = true}}};
-  std::vector<Result<>> stored = co_await target_.store(std::move(files));
-  co_await std::move(stored.front());
+  co_await std::move((co_await target_.store(std::move(files))).front());
   co_await save_position();
   co_await target_.sync();
   seen_ = co_await target_.find(kMarkerName);

@@ -4,14 +4,17 @@
 #include <string>
 #include <string_view>
 
-#include "client_cli/client/transfer/target/target.h"
+#include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {
 
 using bus::FileType;
 using client::Filesystem;
+using transfer::ClusterFile;
+using transfer::ClusterTree;
 using transfer::Content;
 using transfer::Entry;
+using transfer::entry_of;
 using transfer::is_at_or_below;
 using transfer::Page;
 using transfer::Target;
@@ -28,6 +31,9 @@ inline const std::string kMarkPrefix = ".gfs-mirror.mark-";  // beside an incomp
 inline const std::string kUploadsName = ".gfs-uploads";
 // The extended attribute in which a disk has Entry::written_ms of a file.
 inline const std::string kOrderKey = "gfs.written";
+// The attribute of the source directory that has the time of its restore, and the furthest positions of the mirrors
+// that were fetched since.
+inline const std::string kFetchesKey = "gfs.fetches";
 // The top of an ext4 file system has this directory. It is copied like any other, but never removed.
 inline const std::string kLostAndFound = "lost+found";
 

@@ -6,16 +6,9 @@
 
 namespace gfs::mirror {
 
-namespace {
-
-constexpr std::uint64_t kSmallestWindow = 256 << 10, kLargestWindow = 4 << 20;
-constexpr Duration kShortQueue = 150ms, kLongQueue = 400ms;
-constexpr std::uint64_t kPaymentsPerSecond = 10;
-
-}  // namespace
-
 // One task of each kind pays at a time, in small amounts, so the two kinds alternate.
 Task<> Throttle::pay(Traffic traffic, std::uint64_t bytes) {
+  constexpr std::uint64_t kPaymentsPerSecond = 10;
   if (rate_ == 0) co_return;
   Semaphore& turn = traffic == Traffic::logs ? logs_turn_ : files_turn_;
   while (bytes > 0) {
@@ -39,6 +32,8 @@ Throttle::Slot::~Slot() {
 }
 
 void Throttle::Slot::acknowledged(Duration took) const {
+  constexpr std::uint64_t kSmallestWindow = 256 << 10, kLargestWindow = 4 << 20;
+  constexpr Duration kShortQueue = 150ms, kLongQueue = 400ms;
   throttle_.fastest_ = std::min(throttle_.fastest_, took);
   const Duration queued = took - throttle_.fastest_;
   std::uint64_t& window = throttle_.window_;
@@ -47,6 +42,7 @@ void Throttle::Slot::acknowledged(Duration took) const {
 }
 
 Task<std::unique_ptr<Throttle::Slot>> Throttle::reserve(std::uint64_t bytes) {
+  co_await pay(Traffic::files, bytes);
   const Semaphore::Held turn = co_await window_turn_.take(1);
   while (in_flight_ > 0 && in_flight_ + bytes > window_) co_await room_->wait();
   co_return std::make_unique<Slot>(*this, bytes);

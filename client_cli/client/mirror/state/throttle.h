@@ -35,7 +35,7 @@ class Throttle {
     Throttle& throttle_;
     const std::uint64_t bytes_;
   };
-  // Waits for room in the window.
+  // Pays for the bytes of a file, and waits for room in the window.
   Task<std::unique_ptr<Slot>> reserve(std::uint64_t bytes);
   // The size for the next write, in whole blocks.
   std::uint64_t piece() const;

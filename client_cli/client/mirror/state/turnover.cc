@@ -6,22 +6,15 @@
 
 namespace gfs::mirror {
 
-namespace {
-
-constexpr std::size_t kEmptiedNamesMax = 10'000;
-
-}  // namespace
-
 void Turnover::note_removed(Removed files, Instant now) {
   if (minutes_.empty() || now - minutes_.back().first > 1min) minutes_.emplace_back(now, Removed());
-  minutes_.back().second.old += files.old;
-  minutes_.back().second.recent += files.recent;
+  minutes_.back().second = minutes_.back().second + files;
 }
 
 std::pair<Turnover::Removed, Duration> Turnover::summary(Instant now) {
   while (!minutes_.empty() && now - minutes_.front().first > kPeriod) minutes_.pop_front();
   Removed all;
-  for (const auto& [start, files] : minutes_) all = {all.old + files.old, all.recent + files.recent};
+  for (const auto& [start, files] : minutes_) all = all + files;
   return {all, all.total() == 0 ? Duration() : now - minutes_.front().first};
 }
 
@@ -31,6 +24,7 @@ void Turnover::note_created() {
 }
 
 std::uint64_t Turnover::note_emptied(std::string_view name, Instant now) {
+  constexpr std::size_t kEmptiedNamesMax = 10'000;
   if (now - std::exchange(emptied_at_, now) > kPeriod) {
     emptied_.clear();
     emptied_count_ = 0;

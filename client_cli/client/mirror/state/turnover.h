@@ -22,6 +22,7 @@ class Turnover {
   struct Removed {
     std::uint64_t old = 0, recent = 0;
     std::uint64_t total() const { return old + recent; }
+    Removed operator+(Removed other) const { return {old + other.old, recent + other.recent}; }
   };
   std::uint64_t removals(Instant now) { return summary(now).first.total(); }
   void note_removed(Removed files, Instant now);

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cerrno>
+#include <chrono>
 
 namespace gfs::transfer {
 
@@ -43,16 +44,10 @@ int set(const Attributes& wanted, Chown chown, Chmod chmod, SetTimes set_times) 
     if (int number = errno_unless_unsupported(result); number != 0) return number;
   }
   if (wanted.mtime_ms == Attributes::kKeepTime) return 0;
-  std::int64_t seconds = wanted.mtime_ms / 1000;
-  std::int64_t rest = wanted.mtime_ms % 1000;
-  if (rest < 0) {
-    rest += 1000;
-    --seconds;
-  }
   timespec times[2]{};
   times[0].tv_nsec = UTIME_NOW;  // exfat-fuse ignores the call without an atime
-  times[1].tv_sec = seconds;
-  times[1].tv_nsec = rest * 1'000'000 + wanted.mtime_ns;
+  times[1].tv_sec = std::chrono::floor<std::chrono::seconds>(std::chrono::milliseconds(wanted.mtime_ms)).count();
+  times[1].tv_nsec = (wanted.mtime_ms - times[1].tv_sec * 1000) * 1'000'000 + wanted.mtime_ns;
   return errno_unless_unsupported(set_times(times));
 }
 
@@ -87,11 +82,6 @@ std::int64_t stored_order(const std::string& path) {
   std::array<char, 24> text{};
   (void)::getxattr(path.c_str(), kStoredOrderKey.c_str(), text.data(), text.size() - 1);
   return std::strtoll(text.data(), nullptr, 10);
-}
-
-void store_order(int descriptor, std::int64_t order) {
-  const std::string text = std::to_string(order);
-  if (order != 0) (void)::fsetxattr(descriptor, kStoredOrderKey.c_str(), text.data(), text.size(), 0);
 }
 
 int set_attributes(int descriptor, const Attributes& attributes) {

@@ -20,8 +20,6 @@ bus::Attributes attributes_here(bus::Attributes attributes, bus::FileType type);
 inline const std::string kStoredOrderKey = "user.mirror.gfs.written";
 // Returns 0 if the file has none.
 std::int64_t stored_order(const std::string& path);
-// A file system without extended attributes records nothing.
-void store_order(int descriptor, std::int64_t order);
 
 // Both overloads set the given attributes, with the time last, and return 0 or the errno.
 int set_attributes(int descriptor, const bus::Attributes& attributes);

@@ -15,7 +15,6 @@
 #include <set>
 
 #include "client_cli/client/transfer/local/local_attributes.h"
-#include "client_cli/client/transfer/local/local_tree.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::transfer {
@@ -122,61 +121,49 @@ Result<NewLocalFile> NewLocalFile::begin(std::string path, Onto onto, const Attr
   if (there && ::fchown(descriptor, static_cast<uid_t>(-1), found.st_gid) != 0) {
     // Not an error: the file keeps this user's group.
   }
-  NewLocalFile target(std::move(path), std::move(temporary), onto.replace, descriptor);
+  NewLocalFile target;
+  target.file_ = std::make_unique<Unnamed>(descriptor, std::move(path));
+  target.file_->temporary = std::move(temporary);
+  target.replace_ = onto.replace;
   target.attributes_ = wanted;
   return target;
 }
 
-NewLocalFile::NewLocalFile(NewLocalFile&& other) noexcept
-    : path_(std::move(other.path_)),
-      temporary_(std::exchange(other.temporary_, {})),
-      replace_(other.replace_),
-      descriptor_(std::exchange(other.descriptor_, -1)),
-      attributes_(other.attributes_),
-      direct_(std::move(other.direct_)) {}
-
-NewLocalFile::~NewLocalFile() {
-  if (descriptor_ >= 0) ::close(descriptor_);
-  if (!temporary_.empty()) ::unlink(temporary_.c_str());
+NewLocalFile::Unnamed::~Unnamed() {
+  if (!temporary.empty()) ::unlink(temporary.c_str());
 }
 
 void NewLocalFile::expect(std::uint64_t size) {
-  if (size >= kDirectFrom) direct_ = DirectWriter::open(descriptor_);
+  if (size >= kDirectFrom) direct_ = DirectWriter::open(descriptor());
 }
 
 Result<> NewLocalFile::write(std::string_view bytes) {
-  int number = direct_ ? direct_->write(bytes) : write_fully(descriptor_, bytes);
-  if (number != 0) return failed(path_, number);
-  return {};
+  return from_errno(path(), direct_ ? direct_->write(bytes) : write_fully(descriptor(), bytes));
 }
 
 Result<> NewLocalFile::skip(std::uint64_t size) {
-  if (int number = direct_ ? direct_->finish() : 0; number != 0) return failed(path_, number);
-  direct_.reset();
-  const off_t end = ::lseek(descriptor_, static_cast<off_t>(size), SEEK_END);
-  if (end < 0 || ::ftruncate(descriptor_, end) != 0) return failed(path_, errno);
-  return {};
+  if (int number = direct_ ? std::exchange(direct_, {})->finish() : 0; number != 0) return failed(path(), number);
+  const off_t end = ::lseek(descriptor(), static_cast<off_t>(size), SEEK_END);
+  return checked(path(), end < 0 ? -1 : ::ftruncate(descriptor(), end));
 }
 
 Result<> NewLocalFile::end() {
-  if (int number = direct_ ? direct_->finish() : 0; number != 0) return failed(path_, number);
-  direct_.reset();
-  if (int number = set_attributes(descriptor_, attributes_); number != 0) return failed(path_, number);
-  return {};
+  const int number = direct_ ? std::exchange(direct_, {})->finish() : 0;
+  return from_errno(path(), number != 0 ? number : set_attributes(descriptor(), attributes_));
 }
 
 Result<> NewLocalFile::appear() {
-  if (temporary_.empty()) {
-    if (link_unnamed(descriptor_, path_) == 0) return {};
-    if (errno != EEXIST || !replace_) return failed(path_, errno);
-    std::string hidden = temporary_beside(path_);
-    if (link_unnamed(descriptor_, hidden) != 0) return failed(path_, errno);
-    temporary_ = std::move(hidden);
+  std::string& temporary = file_->temporary;
+  if (temporary.empty()) {
+    if (link_unnamed(descriptor(), path()) == 0) return {};
+    if (errno != EEXIST || !replace_) return failed(path(), errno);
+    std::string hidden = temporary_beside(path());
+    if (link_unnamed(descriptor(), hidden) != 0) return failed(path(), errno);
+    temporary = std::move(hidden);
   }
-  const int result = replace_ ? ::rename(temporary_.c_str(), path_.c_str()) : rename_to_new(temporary_, path_);
-  if (result != 0) return failed(path_, errno);
-  temporary_.clear();
-  return {};
+  const int result = replace_ ? ::rename(temporary.c_str(), path().c_str()) : rename_to_new(temporary, path());
+  if (result == 0) temporary.clear();
+  return checked(path(), result);
 }
 
 std::vector<std::pair<std::string, Error>> LocalArrivals::appear() {
@@ -210,11 +197,9 @@ int rename_to_new(const std::string& from, const std::string& to) {
 Result<> force_directories(const std::vector<std::string>& directories) {
   FileSyncer sync_one(directories.size());
   for (const std::string& path : directories) {
-    const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (descriptor < 0) continue;  // deleted since, or its mode denies this user access
-    const int number = sync_one(descriptor);
-    ::close(descriptor);
-    if (number != 0) return failed(path, number);
+    const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), path);
+    if (directory.number() < 0) continue;  // deleted since, or its mode denies this user access
+    if (const int number = sync_one(directory.number()); number != 0) return failed(path, number);
   }
   return {};
 }

@@ -64,9 +64,6 @@ class NewLocalFile {
   // Attributes that are not given are taken from the existing file, or else from the defaults. Fails with
   // already_exists without `replace`, and with refused if the path is a device, FIFO or socket.
   static Result<NewLocalFile> begin(std::string path, Onto onto, const bus::Attributes& attributes);
-  NewLocalFile(NewLocalFile&& other) noexcept;
-  NewLocalFile& operator=(NewLocalFile&&) = delete;
-  ~NewLocalFile();
 
   // Optional, before the first write. A large file then bypasses the page cache.
   void expect(std::uint64_t size);
@@ -76,19 +73,20 @@ class NewLocalFile {
   // Call this after the last write. It flushes the buffered bytes and sets the attributes.
   Result<> end();
 
-  const std::string& path() const { return path_; }
-  int descriptor() const { return descriptor_; }
+  const std::string& path() const { return file_->path(); }
+  int descriptor() const { return file_->number(); }
   // Gives the file its name. It must have been synced first.
   Result<> appear();
 
  private:
-  NewLocalFile(std::string path, std::string temporary, bool replace, int descriptor)
-      : path_(std::move(path)), temporary_(std::move(temporary)), replace_(replace), descriptor_(descriptor) {}
+  struct Unnamed : Descriptor {
+    using Descriptor::Descriptor;
+    ~Unnamed();
+    std::string temporary;  // the hidden name, if it has one
+  };
 
-  std::string path_;
-  std::string temporary_;  // the hidden name, if it has one
-  bool replace_;
-  int descriptor_;
+  std::unique_ptr<Unnamed> file_;
+  bool replace_ = false;
   bus::Attributes attributes_;
   std::unique_ptr<DirectWriter> direct_;
 };

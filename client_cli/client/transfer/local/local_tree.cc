@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <climits>
 #include <cstdlib>
 #include <cstring>
@@ -111,10 +110,7 @@ class LocalCursor : public TreeCursor {
 
   void read(std::string name) {
     Result<Node> node = local_node(join(top(), name), false);
-    if (!node) {
-      unreadable_(node.error());
-      return;
-    }
+    if (!node) return unreadable_(node.error());
     node->name = std::move(name);
     current_ = std::move(*node);
   }
@@ -137,6 +133,10 @@ Error local_error(const std::string& path, int number) {
                     : number == ENOSPC || number == EDQUOT ? Code::no_space
                                                            : Code::io_error;
   return {code, fmt::format("{}: {}", path, std::strerror(number)), {{"this machine", std::strerror(number)}}};
+}
+
+Result<> from_errno(const std::string& path, int number) {
+  return number == 0 ? Result<>() : fail(local_error(path, number));
 }
 
 Error on_this_machine(Error error) {
@@ -189,8 +189,7 @@ Result<> for_each_local_name(const std::string& directory, const std::function<v
   while (true) {
     errno = 0;
     const dirent* entry = ::readdir(stream.get());
-    if (entry == nullptr && errno != 0) return fail(local_error(directory, errno));
-    if (entry == nullptr) return {};
+    if (entry == nullptr) return from_errno(directory, errno);
     const std::string_view name = entry->d_name;
     if (name != "." && name != "..") visit(name);
   }

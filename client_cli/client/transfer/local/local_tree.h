@@ -1,6 +1,7 @@
 // Reads trees on this machine.
 #pragma once
 
+#include <cerrno>
 #include <functional>
 #include <string>
 
@@ -31,6 +32,9 @@ std::string local_base_name(const std::string& path);
 
 // For a system call on `path` that failed with this errno.
 Error local_error(const std::string& path, int number);
+// Turn 0 or an errno, and the return value of a system call, into a result.
+Result<> from_errno(const std::string& path, int number);
+inline Result<> checked(const std::string& path, int returned) { return from_errno(path, returned == 0 ? 0 : errno); }
 // Marks an error as being about this machine, unless it names a place already.
 Error on_this_machine(Error error);
 

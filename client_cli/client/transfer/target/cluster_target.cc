@@ -1,5 +1,4 @@
-#include "client_cli/client/transfer/target/cluster_target.h"
-
+// The Target for a directory of a cluster.
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/inode_xattrs.h"
 #include "client_cli/client/io/open_file.h"

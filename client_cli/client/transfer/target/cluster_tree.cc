@@ -20,8 +20,6 @@ namespace {
 
 constexpr Duration kLongPoll = 25s;
 
-bool means_no_entry(Code code) { return code == Code::not_found || code == Code::not_a_directory; }
-
 // Filesystem::stat() would follow links in the middle of the path, and could answer from a shadow.
 template <class Message>
 Task<typename Message::Reply> ask_leader(Filesystem& filesystem, Message ask, std::string what) {
@@ -137,8 +135,7 @@ Task<Page> ClusterTree::list(std::string directory, std::string after) {
 }
 
 Task<std::uint64_t> ClusterTree::count_files(std::string directory) {
-  const std::vector<client::DirectoryUsage> usage = co_await filesystem_.usage(path(directory));
-  co_return usage.front().files;
+  co_return (co_await filesystem_.usage(path(directory))).front().files;
 }
 
 Task<Xattrs> ClusterTree::xattrs(std::string name) {

@@ -33,8 +33,7 @@ std::string without_prefix(std::string_view description) {
 Task<std::string> description_of(Filesystem& filesystem, std::string path, Entry version) {
   if (!version.has_xattrs || version.incomplete || version.log) co_return std::string();
   Result<bus::MountLook::Reply> found = co_await client::look_at_xattrs(filesystem, std::move(path)).outcome();
-  if (!found && (found.error().code == Code::not_found || found.error().code == Code::not_a_directory))
-    co_return std::string();
+  if (!found && means_no_entry(found.error().code)) co_return std::string();
   const bus::MountLook::Reply now = co_await std::move(found);
   if (now.record.inode != version.inode || prefix_of_record(now.record) != description_prefix(version))
     co_return std::string();

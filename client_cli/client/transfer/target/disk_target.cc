@@ -1,4 +1,5 @@
-#include "client_cli/client/transfer/target/disk_target.h"
+// The Target for a tree on this machine.
+#include "client_cli/client/transfer/target/disk_tree.h"
 
 namespace gfs::transfer {
 
@@ -11,13 +12,8 @@ Task<Value> on_worker(DiskWorkers* worker, std::shared_ptr<Object> object, Funct
   auto work = [object = std::move(object), function, ... arguments = std::move(arguments)] {
     return std::invoke(function, *object, arguments...);
   };
-  if constexpr (std::is_void_v<Value>) {
-    if (worker == nullptr) co_return co_await work();
-    co_await worker->run<void>(std::move(work));
-  } else {
-    if (worker == nullptr) co_return co_await work();
-    co_return co_await worker->run<Value>(std::move(work));
-  }
+  if (worker == nullptr) co_return co_await work();
+  co_return co_await worker->run<Value>(std::move(work));
 }
 
 class DiskContent final : public Content, public LogSink {
@@ -88,7 +84,8 @@ class DiskTarget final : public Target {
   auto call(Function function, Arguments... arguments) {
     return on_worker(worker_.get(), tree_, function, std::move(arguments)...);
   }
-  Task<std::unique_ptr<DiskContent>> open_file(std::string name, bool write) {
+  template <class Interface>
+  Task<std::unique_ptr<Interface>> open_file(std::string name, bool write) {
     std::shared_ptr<SparseFile> file = co_await call(&DiskTree::open, std::move(name), write);
     const std::uint64_t size = co_await on_worker(worker_.get(), file, &SparseFile::size);
     co_return std::make_unique<DiskContent>(worker_.get(), tree_, std::move(file), size);
@@ -105,12 +102,8 @@ class DiskTarget final : public Target {
   bool has_chunks() const override { return false; }
   bus::Attributes storable(const Entry& entry) const override { return tree_->storable(entry); }
 
-  Task<std::unique_ptr<Content>> open(std::string name, bool write) override {
-    co_return co_await open_file(std::move(name), write);
-  }
-  Task<std::unique_ptr<LogSink>> open_log(std::string name) override {
-    co_return co_await open_file(std::move(name), true);
-  }
+  Task<std::unique_ptr<Content>> open(std::string name, bool write) override { return open_file<Content>(name, write); }
+  Task<std::unique_ptr<LogSink>> open_log(std::string name) override { return open_file<LogSink>(name, true); }
   Task<std::unique_ptr<NewFile>> create(NewFile::Settings settings) override {
     auto made = std::make_unique<NewDiskFile>();
     std::tie(made->worker, made->tree) = std::pair(worker_.get(), tree_);

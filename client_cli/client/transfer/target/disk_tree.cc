@@ -7,14 +7,11 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <ranges>
 
 #include "bus/messages/client/object.h"
-#include "client_cli/client/transfer/comparison.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
-#include "client_cli/client/transfer/local/local_files.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::transfer {
@@ -60,8 +57,7 @@ Entry DiskTree::describe(std::string name, Node node, const std::string& /*path*
 Result<std::optional<Entry>> DiskTree::find(const std::string& name) const {
   const Result<std::string> at = path(name);
   Result<Node> node = at ? local_node(*at, name.empty()) : fail(at.error());
-  if (!node && (node.error().code == Code::not_found || node.error().code == Code::not_a_directory))
-    return std::nullopt;
+  if (!node && means_no_entry(node.error().code)) return std::nullopt;
   if (!node) return fail(std::move(node));
   return describe(name, *std::move(node), *at);
 }
@@ -140,17 +136,12 @@ Result<Xattrs> DiskTree::xattrs(const std::string& name) const {
   return found;
 }
 
-Result<> DiskTree::check_room(const std::string& path, std::uint64_t bytes) {
-  if (bytes == 0) return {};
-  return if_ok(make_room(bytes),
-               [&](std::uint64_t free) { return free >= bytes ? Result<>() : fail(local_error(path, ENOSPC)); });
-}
-
 Result<> DiskTree::with_room(const std::string& name, std::uint64_t bytes,
                              const std::function<Result<>(const std::string&)>& change) {
   Result<std::string> at = path(name);
   if (!at) return fail(std::move(at));
-  if (Result<> room = check_room(*at, bytes); !room) return room;
+  const Result<std::uint64_t> free = bytes == 0 ? 0 : make_room(bytes);
+  if (!free || *free < bytes) return fail(free ? local_error(*at, ENOSPC) : free.error());
   while (true) {
     Result<> done = change(*at);
     if (done || done.error().code != Code::no_space || !purge_oldest()) return done;
@@ -184,7 +175,8 @@ Result<std::shared_ptr<NewLocalFile>> DiskTree::create(const NewFile::Settings& 
   });
   if (!file) return fail(std::move(file));
   file->expect(settings.size);
-  store_order(file->descriptor(), settings.order);
+  if (const std::string order = std::to_string(settings.order); settings.order != 0)
+    (void)::fsetxattr(file->descriptor(), kStoredOrderKey.c_str(), order.data(), order.size(), 0);
   return std::make_shared<NewLocalFile>(std::move(*file));
 }
 
@@ -227,8 +219,7 @@ Result<> DiskTree::make_link(const Entry& link, bool replace) {
   return with_room(link.name, 0, [&](const std::string& at) -> Result<> {
     const std::string written = replace ? temporary_beside(at) : at;
     if (::symlink(link.target.c_str(), written.c_str()) != 0) return fail(local_error(at, errno));
-    const int number = transfer::set_attributes(written, true, link.attributes);
-    Result<> made = number == 0 ? Result<>() : fail(local_error(at, number));
+    Result<> made = from_errno(at, transfer::set_attributes(written, true, link.attributes));
     if (made && replace) made = checked(at, ::rename(written.c_str(), at.c_str()));
     if (!made && replace) ::unlink(written.c_str());
     return made;
@@ -236,9 +227,8 @@ Result<> DiskTree::make_link(const Entry& link, bool replace) {
 }
 
 Result<> DiskTree::set_attributes(const Entry& entry) {
-  return if_ok(path(entry.name), [&](const std::string& at) -> Result<> {
-    const int number = transfer::set_attributes(at, entry.type == FileType::link, entry.attributes);
-    return number == 0 ? Result<>() : fail(local_error(at, number));
+  return if_ok(path(entry.name), [&](const std::string& at) {
+    return from_errno(at, transfer::set_attributes(at, entry.type == FileType::link, entry.attributes));
   });
 }
 
@@ -255,9 +245,10 @@ Result<> DiskTree::set_xattr(const std::string& name, const std::string& key, co
   const int number = result == 0 ? 0 : errno;
   if (read_only) (void)::chmod(at->c_str(), found.st_mode);
   // ext4 reports a value that does not fit into one block as ENOSPC.
-  if (number == ENOTSUP || number == E2BIG || number == ERANGE || (number == ENOSPC && check_room(*at, kXattrBytesMax)))
+  if (number == ENOTSUP || number == E2BIG || number == ERANGE ||
+      (number == ENOSPC && make_room(kXattrBytesMax).value_or(0) >= kXattrBytesMax))
     return fail(Code::refused, "the file system of {} cannot store the attribute {}", *at, key);
-  return number == 0 ? Result<>() : fail(local_error(*at, number));
+  return from_errno(*at, number);
 }
 
 Result<> DiskTree::rename(const std::string& from, const std::string& to) {
@@ -287,15 +278,11 @@ Result<std::uint64_t> DiskTree::clone(const std::string& from, const std::string
   Result<std::shared_ptr<SparseFile>> copy = open(to, true);
   if (!copy) return fail(std::move(copy));
   if ((*original)->share_with(**copy) || take_similar(from, to)) return 0;
-  std::uint64_t written = 0;
-  Result<> copied = with_room(to, 0, [&](const std::string&) {
-    return if_ok((*original)->copy_to(**copy), [&](std::uint64_t bytes) {
-      written = bytes;
-      return Result<>();
-    });
-  });
-  if (!copied) return fail(std::move(copied));
-  return written;
+  Result<std::uint64_t> written;
+  const auto copy_all = [&](const std::string&) {
+    return (written = (*original)->copy_to(**copy)) ? Result<>() : fail(written.error());
+  };
+  return if_ok(with_room(to, 0, copy_all), [&] { return written; });
 }
 
 Result<> DiskTree::link(const std::string& from, const std::string& to) {
@@ -314,8 +301,7 @@ Result<> DiskTree::discard(const std::string& name) const {
   }
   std::error_code error;
   std::filesystem::remove_all(*at, error);
-  if (error) return fail(local_error(*at, error.value()));
-  return {};
+  return from_errno(*at, error.value());
 }
 
 }  // namespace gfs::transfer

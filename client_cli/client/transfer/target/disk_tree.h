@@ -8,8 +8,8 @@
 #include <deque>
 #include <functional>
 
+#include "base/disk/disk_workers.h"
 #include "client_cli/client/transfer/local/local_files.h"
-#include "client_cli/client/transfer/local/local_tree.h"
 #include "client_cli/client/transfer/target/sparse_file.h"
 
 namespace gfs::transfer {
@@ -98,12 +98,16 @@ class DiskTree {
     std::deque<Entry> ahead = {};
   };
   Result<Listing> start_listing(const std::string& directory, const std::string& after) const;
-  Result<> check_room(const std::string& path, std::uint64_t bytes);
 
   std::atomic<bool> distrusts_cache_ = false;
   const Stop stop_;
   LocalArrivals arrivals_;
   std::optional<Listing> listing_;
 };
+
+// Returns the tree as a Target. `worker` has a single thread, so no other operation can come between the check of a path
+// and its use. The target stops it in the end. Without a worker, each call blocks the executor's thread.
+std::unique_ptr<Target> disk_target(Executor& executor, std::shared_ptr<DiskTree> tree,
+                                    std::shared_ptr<DiskWorkers> worker = {});
 
 }  // namespace gfs::transfer

@@ -11,14 +11,8 @@
 
 #include "base/encoding/hash64.h"
 #include "client_cli/client/transfer/local/local_files.h"
-#include "client_cli/client/transfer/local/local_tree.h"
 
 namespace gfs::transfer {
-
-Result<> checked(const std::string& path, int returned) {
-  if (returned == 0) return {};
-  return fail(local_error(path, errno));
-}
 
 Result<> link_or_copy(const std::string& from, const std::string& to) {
   const int linked = ::link(from.c_str(), to.c_str());
@@ -116,8 +110,6 @@ Result<> SparseFile::sync() const {
   if (!synced) (void)::posix_fadvise(number(), 0, 0, POSIX_FADV_DONTNEED);
   return synced;
 }
-
-Result<> SparseFile::sync_file_system() const { return checked(path(), ::syncfs(number())); }
 
 Result<> SparseFile::share_with(const SparseFile& other) const {
   return checked(other.path(), ::ioctl(other.number(), FICLONE, number()));

@@ -6,8 +6,6 @@
 
 namespace gfs::transfer {
 
-// Turns the return value of a system call on `path`, and errno, into a result.
-Result<> checked(const std::string& path, int returned);
 // Like link(2), but makes a synced copy on a file system without hard links.
 Result<> link_or_copy(const std::string& from, const std::string& to);
 
@@ -21,7 +19,6 @@ class SparseFile : private Descriptor {
   Result<> write(std::uint64_t offset, std::string_view bytes) const;
   Result<> resize(std::uint64_t size) const;
   Result<> sync() const;
-  Result<> sync_file_system() const;
   // Both give an empty file the content of this one. share_with() fails unless the file system has reflinks, and
   // copy_to() returns the number of bytes that it has written.
   Result<> share_with(const SparseFile& other) const;

@@ -18,13 +18,12 @@ Task<bool> same_bytes(Content& one, Content& other, std::uint64_t end, std::uint
 Task<std::optional<std::uint64_t>> fingerprint_of(Target& target, std::string name) {
   const std::optional<Entry> top = co_await target.find(name);
   if (!top) co_return std::nullopt;
-  Fingerprint sum;
-  sum.add("", *top);
+  std::uint64_t sum = add_to_fingerprint(0, "", *top);
   const std::size_t prefix = name.empty() || name.ends_with('/') ? name.size() : name.size() + 1;
   for (auto pages = pages_of(target, name); top->is_directory() && pages.more();) {
-    for (const Entry& entry : co_await pages.next()) sum.add(std::string_view(entry.name).substr(prefix), entry);
+    for (const Entry& entry : co_await pages.next()) sum = add_to_fingerprint(sum, entry.name.substr(prefix), entry);
   }
-  co_return sum.value();
+  co_return sum;
 }
 
 std::uint64_t hash_of_hole() {

@@ -180,10 +180,14 @@ class Target {
   virtual void distrust_cache() {}
 };
 
-// Returns the Fingerprint of the file or tree with this name, or nothing if it does not exist.
+// The Filesystem outlives the target. `path` is that of the top, or empty.
+std::unique_ptr<Target> cluster_target(Filesystem& filesystem, std::string path);
+
+// Returns the fingerprint of the file or tree with this name, or nothing if it does not exist.
 Task<std::optional<std::uint64_t>> fingerprint_of(Target& target, std::string name);
 // Returns the hash64 of a whole block of zeros.
 std::uint64_t hash_of_hole();
+inline bool means_no_entry(Code code) { return code == Code::not_found || code == Code::not_a_directory; }
 inline bool is_zero(std::string_view bytes) { return bytes.find_first_not_of('\0') == std::string_view::npos; }
 
 }  // namespace gfs::transfer

@@ -1,4 +1,4 @@
-// SizeLimits: asks a cluster whether its limits of `--expire SIZE` would keep files that are brought back.
+// The rules for files that a rollback or a fetch brings back.
 #pragma once
 
 #include <map>
@@ -7,6 +7,18 @@
 
 namespace gfs::transfer {
 
+// The protection that a file has of its own. A restored version that replaces the file must not have less.
+class FilePolicy {
+ public:
+  static Task<FilePolicy> of(Filesystem& filesystem, std::string path);
+  Task<> apply(Filesystem& filesystem, std::string path) const;
+
+ private:
+  std::uint32_t replicas_ = 0;
+  std::optional<bus::SetRetention> retention_;
+};
+
+// Asks a cluster whether its limits of `--expire SIZE` would keep files that are brought back.
 class SizeLimits {
  public:
   explicit SizeLimits(Filesystem& filesystem) : filesystem_(filesystem) {}
