@@ -108,6 +108,26 @@ struct Config::Parts {
     first_error_line = line;
   }
 
+  // The node, if it has this type. Otherwise null, and a complaint unless the key is absent.
+  template <class T>
+  const auto* find_as(std::string_view key, std::string_view expected) {
+    const toml::node* node = find(key);
+    const auto* typed = node != nullptr ? node->as<T>() : nullptr;
+    if (node != nullptr && typed == nullptr)
+      complain(*node, key, fmt::format("expected {}, not {}", expected, kind_of(*node)));
+    return typed;
+  }
+
+  // The same for a string that `parse` converts.
+  template <class T>
+  void parse_into(T& value, std::string_view key, std::string_view expected, Result<T> (*parse)(std::string_view)) {
+    const auto* text = find_as<std::string>(key, expected);
+    if (text == nullptr) return;
+    const Result<T> parsed = parse(text->get());
+    if (!parsed) return complain(*text, key, parsed.error().message);
+    value = *parsed;
+  }
+
   // Null if the key is absent.
   const toml::node* find(std::string_view key) {
     asked.emplace(key);
@@ -176,36 +196,18 @@ Result<Config> Config::parse(std::string_view text, std::string name) {
 }
 
 void Config::get(std::string_view key, std::string& value) {
-  const toml::node* node = parts_->find(key);
-  if (node == nullptr) return;
-  if (const auto* text = node->as_string()) {
-    value = text->get();
-  } else {
-    parts_->complain(*node, key, fmt::format("expected a string, not {}", kind_of(*node)));
-  }
+  if (const auto* text = parts_->find_as<std::string>(key, "a string")) value = text->get();
 }
 
 void Config::get(std::string_view key, bool& value) {
-  const toml::node* node = parts_->find(key);
-  if (node == nullptr) return;
-  if (const auto* truth = node->as_boolean()) {
-    value = truth->get();
-  } else {
-    parts_->complain(*node, key, fmt::format("expected true or false, not {}", kind_of(*node)));
-  }
+  if (const auto* truth = parts_->find_as<bool>(key, "true or false")) value = truth->get();
 }
 
 void Config::get(std::string_view key, std::uint64_t& value) {
-  const toml::node* node = parts_->find(key);
-  if (node == nullptr) return;
-  const auto* number = node->as_integer();
-  if (number == nullptr) {
-    parts_->complain(*node, key, fmt::format("expected a whole number, not {}", kind_of(*node)));
-  } else if (number->get() < 0) {
-    parts_->complain(*node, key, fmt::format("{} is below 0", number->get()));
-  } else {
-    value = static_cast<std::uint64_t>(number->get());
-  }
+  const auto* number = parts_->find_as<std::int64_t>(key, "a whole number");
+  if (number == nullptr) return;
+  if (number->get() < 0) return parts_->complain(*number, key, fmt::format("{} is below 0", number->get()));
+  value = static_cast<std::uint64_t>(number->get());
 }
 
 void Config::get(std::string_view key, std::uint32_t& value) {
@@ -243,35 +245,12 @@ void Config::get(std::string_view key, std::vector<std::string>& value) {
 
 void Config::get_size(std::string_view key, std::uint64_t& value) {
   const toml::node* node = parts_->find(key);
-  if (node == nullptr) return;
-  if (node->is_integer()) return get(key, value);
-  const auto* text = node->as_string();
-  if (text == nullptr) {
-    parts_->complain(*node, key, fmt::format("expected a size like \"64MiB\", not {}", kind_of(*node)));
-    return;
-  }
-  Result<std::uint64_t> size = parse_size(text->get());
-  if (size) {
-    value = *size;
-  } else {
-    parts_->complain(*node, key, size.error().message);
-  }
+  if (node != nullptr && node->is_integer()) return get(key, value);
+  parts_->parse_into(value, key, "a size like \"64MiB\"", parse_size);
 }
 
 void Config::get_duration(std::string_view key, Duration& value) {
-  const toml::node* node = parts_->find(key);
-  if (node == nullptr) return;
-  const auto* text = node->as_string();
-  if (text == nullptr) {
-    parts_->complain(*node, key, fmt::format("expected a duration like \"60s\", not {}", kind_of(*node)));
-    return;
-  }
-  Result<Duration> duration = parse_duration(text->get());
-  if (duration) {
-    value = *duration;
-  } else {
-    parts_->complain(*node, key, duration.error().message);
-  }
+  parts_->parse_into(value, key, "a duration like \"60s\"", parse_duration);
 }
 
 std::string Config::text(std::span<const std::string_view> secrets) const {

@@ -3,9 +3,9 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/secrets.h"
+#include "base/text.h"
 
 namespace gfs::bus {
 
@@ -30,14 +30,11 @@ Result<> check_tcp(const Address& address, std::string_view rest, unsigned lowes
   std::size_t colon = rest.rfind(':');
   if (colon == std::string_view::npos) return bad(address, "no port (tcp://host:port)");
   std::string_view host = rest.substr(0, colon);
-  std::string_view port_text = rest.substr(colon + 1);
   if (host.empty() || host.size() > kHostMax) return bad(address, "no host (tcp://host:port)");
   if (host.find_first_of("/; \t") != std::string_view::npos) return bad(address, "the host has '/', ';' or a space");
   if (lowest_port > 0 && host == "*") return bad(address, "'*' is valid only for listening");
-  unsigned port = 0;
-  auto [end, error] = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
-  bool number = error == std::errc() && end == port_text.data() + port_text.size() && !port_text.empty();
-  if (!number || port < lowest_port || port > 65535) return bad(address, "the port is not a number up to 65535");
+  const auto port = parse_integer<std::uint16_t>(rest.substr(colon + 1));
+  if (!port || *port < lowest_port) return bad(address, "the port is not a number up to 65535");
   return {};
 }
 

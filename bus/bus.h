@@ -103,6 +103,17 @@ struct BusCounters {
   std::uint64_t refused = 0;        // received messages over a limit or with a wrong frame count
   std::uint64_t undeliverable = 0;  // sends that found no peer or a full queue
   std::uint64_t connections = 0;    // dialled connections made since the start
+
+  // Counts an attempt to send, and passes its result on.
+  Result<> count_sent(Result<> result, std::size_t size) {
+    if (result) {
+      ++sent;
+      bytes_sent += size;
+    } else if (result.error().code == Code::unreachable || result.error().code == Code::overloaded) {
+      ++undeliverable;
+    }
+    return result;
+  }
 };
 
 // The connections that a node has dialled and that are open now.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/map_lookup.h"
+
 namespace gfs::bus {
 
 void LeaderRequests::end(const Error& why) {
@@ -27,10 +29,7 @@ void LeaderRequests::confirm(Instant at) {
   for (Reply& one : std::exchange(delayed_, {})) reply(std::move(one));
 }
 
-const Handler* LeaderRequests::find(const std::string& kind) const {
-  const auto found = handlers_.find(kind);
-  return found == handlers_.end() ? nullptr : &found->second;
-}
+const Handler* LeaderRequests::find(const std::string& kind) const { return find_or_null(handlers_, kind); }
 
 void LeaderRequests::reply(Reply reply) {
   if (!unsure_ || !unsure_() || reply.arrived < confirmed_) return hooks_.send(std::move(reply));

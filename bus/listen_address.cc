@@ -1,7 +1,6 @@
 #include "bus/listen_address.h"
 
-#include <charconv>
-
+#include "base/text.h"
 #include "bus/address.h"
 
 namespace gfs::bus {
@@ -16,14 +15,12 @@ Result<Address> neighbour(const std::string& control, unsigned distance) {
   if (!control.starts_with("tcp://") || colon <= 6) {
     return fail(Code::invalid_argument, "'{}' is not an address (tcp://HOST:PORT)", control);
   }
-  unsigned port = 0;
-  const char* end = control.data() + control.size();
-  auto [rest, error] = std::from_chars(control.data() + colon + 1, end, port);
-  if (error != std::errc() || rest != end || port > 65531) {
+  const auto port = parse_integer<unsigned>(control.substr(colon + 1));
+  if (!port || *port > 65531) {
     return fail(Code::invalid_argument,
                 "'{}': the port is not a number up to 65531 (the next four ports are used, too)", control);
   }
-  return control.substr(0, colon + 1) + std::to_string(port == 0 ? 0 : port + distance);
+  return control.substr(0, colon + 1) + std::to_string(*port == 0 ? 0 : *port + distance);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/map_lookup.h"
+
 namespace gfs::bus {
 
 namespace {
@@ -30,10 +32,7 @@ void PendingCalls::add(std::uint64_t id, Call call) {
   pending_.emplace(id, std::move(call));
 }
 
-const PendingCalls::Call* PendingCalls::find(std::uint64_t id) const {
-  const auto found = pending_.find(id);
-  return found == pending_.end() ? nullptr : &found->second;
-}
+const PendingCalls::Call* PendingCalls::find(std::uint64_t id) const { return find_or_null(pending_, id); }
 
 PendingCalls::Call PendingCalls::take_answered(std::uint64_t id) {
   Call call = std::move(pending_.extract(id).mapped());
@@ -71,10 +70,7 @@ void PendingCalls::note_progress(std::string_view kind, Instant at) {
   of_kind = std::max(of_kind, at);
 }
 
-Instant PendingCalls::last_progress(std::string_view kind) const {
-  const auto found = advanced_.find(kind);
-  return found == advanced_.end() ? Instant::min() : found->second;
-}
+Instant PendingCalls::last_progress(std::string_view kind) const { return find_or(advanced_, kind, Instant::min()); }
 
 Instant PendingCalls::last_heard(const Peer& peer) const {
   const auto found = heard_.find(peer);

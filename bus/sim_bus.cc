@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/encoding/crc32c.h"
+#include "base/map_lookup.h"
 #include "bus/dial_errors.h"
 #include "bus/security/keyring.h"
 
@@ -95,16 +96,6 @@ Result<> SimBus::check(const Frames& frames) const {
   return {};
 }
 
-Result<> SimBus::count_sent(Result<> sent, std::size_t size) {
-  if (sent) {
-    ++counters_.sent;
-    counters_.bytes_sent += size;
-  } else if (sent.error().code == Code::unreachable || sent.error().code == Code::overloaded) {
-    ++counters_.undeliverable;
-  }
-  return sent;
-}
-
 Bus::Receiver* SimBus::receiving(std::size_t size) {
   if (receiver_ == nullptr) return nullptr;
   ++counters_.received;
@@ -117,9 +108,9 @@ Result<> SimBus::send(const Peer& to, Frames frames) {
   if (!checked) return checked;
   std::size_t size = frames.size();
   frames.sender = identity_;
-  if (to.dialled()) return count_sent(send_dialled(to.address, std::move(frames)), size);
+  if (to.dialled()) return counters_.count_sent(send_dialled(to.address, std::move(frames)), size);
   if (to.route.empty()) return fail(Code::invalid_argument, "the peer has neither address nor route");
-  return count_sent(send_routed(to.route, std::move(frames)), size);
+  return counters_.count_sent(send_routed(to.route, std::move(frames)), size);
 }
 
 Result<> SimBus::send_dialled(const Address& to, Frames frames, std::uint64_t number) {
@@ -223,7 +214,7 @@ Result<> SimBus::push(const Address& to, Frames frames) {
   if (!checked) return checked;
   std::size_t size = frames.size();
   frames.sender = identity_;
-  return count_sent(send_pushed(to, std::move(frames)), size);
+  return counters_.count_sent(send_pushed(to, std::move(frames)), size);
 }
 
 // ---- connections
@@ -235,8 +226,7 @@ void SimBus::for_each_connection(const std::function<void(SimNetwork::ProcessId,
 }
 
 std::pair<const Address, SimBus::Link>* SimBus::link_by_number(std::uint64_t link) {
-  auto found = links_by_number_.find(link);
-  return found == links_by_number_.end() ? nullptr : found->second;
+  return find_or(links_by_number_, link);
 }
 
 void SimBus::forget_link(const Address& to) {
@@ -403,7 +393,7 @@ Result<> SimBus::publish(std::string topic, Frames frames) {
           if (receiver != nullptr) receiver->on_event(from, topic, std::move(arrived));
         });
   }
-  return count_sent({}, frames.size());
+  return counters_.count_sent({}, frames.size());
 }
 
 bool SimBus::heard() const {

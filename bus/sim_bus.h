@@ -275,7 +275,6 @@ class SimBus final : public Bus {
   };
 
   Result<> check(const Frames& frames) const;
-  Result<> count_sent(Result<> sent, std::size_t size);
   // `number` is for a connection that this call creates; 0: the next free number.
   Result<> send_dialled(const Address& to, Frames frames, std::uint64_t number = 0);
   Result<> send_routed(const std::string& route, Frames frames);

@@ -15,6 +15,8 @@ constexpr Duration kGoodbye = 50ms;
 constexpr std::uint32_t kRowsMax = 1000;
 constexpr std::uint32_t kMembersMax = 64;
 
+}  // namespace
+
 std::string_view name_of(MemberStatus status) {
   switch (status) {
     case MemberStatus::alive:
@@ -28,8 +30,6 @@ std::string_view name_of(MemberStatus status) {
   }
   return "unknown";
 }
-
-}  // namespace
 
 GossipService::GossipService(Executor& executor, Random& random, bus::Bus& bus, MemberRecord self, Settings settings)
     : executor_(executor),

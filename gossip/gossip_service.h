@@ -23,6 +23,8 @@ inline bus::BusLimits bus_limits() {
   return limits;
 }
 
+std::string_view name_of(MemberStatus status);
+
 class GossipService {
  public:
   struct Settings {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/encoding/hash64.h"
+#include "base/map_lookup.h"
 
 namespace gfs::gossip {
 
@@ -53,15 +54,9 @@ bool outranks(const MemberRecord& one, const MemberRecord& other) {
   return rank(one.status) > rank(other.status);
 }
 
-Member* MemberTable::find(NodeId node) {
-  const auto found = members_.find(node);
-  return found == members_.end() ? nullptr : &found->second;
-}
+Member* MemberTable::find(NodeId node) { return find_or_null(members_, node); }
 
-const Member* MemberTable::find(NodeId node) const {
-  const auto found = members_.find(node);
-  return found == members_.end() ? nullptr : &found->second;
-}
+const Member* MemberTable::find(NodeId node) const { return find_or_null(members_, node); }
 
 void MemberTable::count(MemberStatus before, MemberStatus after) {
   if (is_present(before)) --present_;

@@ -1,11 +1,11 @@
 #include "master/config.h"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 
 #include "base/config.h"
 #include "base/home.h"
+#include "base/text.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
@@ -28,9 +28,8 @@ std::string absolute_directory(const std::string& path) {
 // 0: the next epoch.
 Result<std::uint64_t> epoch_from(const std::string& text) {
   if (text.empty()) return 0;
-  std::uint64_t epoch = 0;
-  auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), epoch);
-  if (error == std::errc{} && rest == text.data() + text.size() && epoch >= 2 && epoch <= kEpochMax) return epoch;
+  const std::uint64_t epoch = parse_integer<std::uint64_t>(text).value_or(0);
+  if (epoch >= 2 && epoch <= kEpochMax) return epoch;
   return fail(Code::invalid_argument, "--adopt-new-epoch: '{}' is not a number from 2 to {}", text, kEpochMax);
 }
 

@@ -1,9 +1,10 @@
 #include "base/disk/disk_workers.h"
 
 #include <pthread.h>
-#include <signal.h>
 
 #include <system_error>
+
+#include "base/runtime/signals_blocked.h"
 
 namespace gfs {
 
@@ -26,13 +27,9 @@ struct DiskWorkers::Delivery {
 Result<std::shared_ptr<DiskWorkers>> DiskWorkers::start(Executor& executor, std::string name, unsigned threads,
                                                         std::size_t queue_max) {
   std::shared_ptr<DiskWorkers> workers(new DiskWorkers(executor, std::move(name), queue_max));
-  // Signals are for the main thread.
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
   std::string why;
   try {
+    const SignalsBlocked blocked;  // signals are for the main thread
     for (unsigned i = 0; i < threads; ++i) {
       workers->threads_.emplace_back([workers] {
         pthread_setname_np(pthread_self(), "gfs-disk");
@@ -42,7 +39,6 @@ Result<std::shared_ptr<DiskWorkers>> DiskWorkers::start(Executor& executor, std:
   } catch (const std::system_error& error) {
     why = error.what();
   }
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (!why.empty()) {
     workers->stop();
     return fail(Code::overloaded, "{}: cannot start {} threads: {}", workers->name_, threads, why);

@@ -168,10 +168,6 @@ std::unexpected<Error> errno_failure(int number, std::string_view verb, std::str
   return fail(code_of(number), "cannot {} {}: {}", verb, path, why);
 }
 
-Descriptor::~Descriptor() {
-  if (number_ >= 0) ::close(number_);
-}
-
 // Shares blocks if the file system can. Otherwise the kernel copies, or else this function does. Each way continues
 // where the one before stopped.
 Result<> clone_file(const Descriptor& source, const Descriptor& target) {

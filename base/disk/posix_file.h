@@ -12,17 +12,15 @@
 #include "base/disk/buffer_pool.h"
 #include "base/disk/disk.h"
 #include "base/disk/disk_workers.h"
+#include "base/runtime/unique_fd.h"
 
 namespace gfs {
 
 class Descriptor {
  public:
   Descriptor(int number, std::string path) : number_(number), path_(std::move(path)) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor();
 
-  int number() const { return number_; }
+  int number() const { return number_.get(); }
   const std::string& path() const { return path_; }
   // A direct write holds this exclusively, a buffered write shared. The kernel drops the cached pages around a direct
   // write, and not every file system keeps a buffered write from dirtying one of them meanwhile.
@@ -30,7 +28,7 @@ class Descriptor {
 
  private:
   mutable std::shared_mutex writing_;
-  const int number_;
+  const UniqueFd number_;
   const std::string path_;
 };
 

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/runtime/unique_fd.h"
 
 namespace gfs {
 
@@ -33,18 +34,6 @@ Duration read_clock(clockid_t clock) {
   clock_gettime(clock, &time);
   return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
-
-class Descriptor {
- public:
-  explicit Descriptor(int number) : number_(number) { CHECK(number >= 0, "the kernel gives the loop its descriptors"); }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() { close(number_); }
-  int number() const { return number_; }
-
- private:
-  int number_;
-};
 
 // Timers in the order of (instant, sequence). A callback is in a slot. Its id has the number of the slot and how often
 // the slot was used, so the id of a timer that ran or was cancelled matches no other one.
@@ -165,17 +154,18 @@ struct EventLoop::Parts {
   };
 
   Parts() : epoll(epoll_create1(EPOLL_CLOEXEC)), wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+    CHECK(epoll && wake, "the kernel gives the loop its descriptors");
     epoll_event event{};
     event.events = EPOLLIN | EPOLLET;  // every write is an edge, so the 64-bit counter never needs to be read
     event.data.u64 = 0;
-    CHECK(epoll_ctl(epoll.number(), EPOLL_CTL_ADD, wake.number(), &event) == 0, "the loop watches its own eventfd");
+    CHECK(epoll_ctl(epoll.get(), EPOLL_CTL_ADD, wake.get(), &event) == 0, "the loop watches its own eventfd");
   }
 
   bool stopping() const { return stop.load(std::memory_order_acquire); }
   // Async-signal-safe. The write cannot fail: the counter would take centuries to fill.
   void wake_up() const {
     std::uint64_t one = 1;
-    [[maybe_unused]] ssize_t written = write(wake.number(), &one, sizeof one);
+    [[maybe_unused]] ssize_t written = write(wake.get(), &one, sizeof one);
   }
 
   void run_posted() {
@@ -232,8 +222,8 @@ struct EventLoop::Parts {
     if (stall_observer) stall_observer(stall, asleep ? "the process did not run" : longest_activity());
   }
 
-  Descriptor epoll;
-  Descriptor wake;
+  UniqueFd epoll;
+  UniqueFd wake;
   std::atomic<bool> stop = false;
   static_assert(std::atomic<bool>::is_always_lock_free, "stop() is for signal handlers too");
 
@@ -314,7 +304,7 @@ void EventLoop::run() {
     Instant before = now();
     parts_->note_stall(before - looked, false);
     int timeout = parts_->timeout_ms(busy, before);
-    int count = epoll_wait(parts_->epoll.number(), events.data(), static_cast<int>(events.size()), timeout);
+    int count = epoll_wait(parts_->epoll.get(), events.data(), static_cast<int>(events.size()), timeout);
     CHECK(count >= 0 || errno == EINTR, "epoll_wait only fails by interruption");
     looked = now();
     forget_activities();
@@ -345,7 +335,7 @@ EventLoop::WatchId EventLoop::watch(int descriptor, bool edge_triggered, std::fu
   event.events = EPOLLIN;
   if (edge_triggered) event.events |= EPOLLET;
   event.data.u64 = id;
-  CHECK(epoll_ctl(parts_->epoll.number(), EPOLL_CTL_ADD, descriptor, &event) == 0,
+  CHECK(epoll_ctl(parts_->epoll.get(), EPOLL_CTL_ADD, descriptor, &event) == 0,
         "a descriptor is open, can be waited for, and is watched once");
   parts_->watches[id] = {descriptor, std::make_shared<std::function<void()>>(std::move(readable))};
   return id;
@@ -354,7 +344,7 @@ EventLoop::WatchId EventLoop::watch(int descriptor, bool edge_triggered, std::fu
 void EventLoop::unwatch(WatchId watch) {
   auto found = parts_->watches.find(watch);
   if (found == parts_->watches.end()) return;
-  epoll_ctl(parts_->epoll.number(), EPOLL_CTL_DEL, found->second.descriptor, nullptr);  // gone already if it was closed
+  epoll_ctl(parts_->epoll.get(), EPOLL_CTL_DEL, found->second.descriptor, nullptr);  // gone already if it was closed
   parts_->watches.erase(found);
 }
 

@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "base/log.h"
+#include "base/runtime/signals_blocked.h"
 
 namespace gfs {
 
@@ -67,10 +68,7 @@ void reopen(const std::string& path) {
 }
 
 void wait_for_hangups(const std::string& path) {
-  // Other signals are for the threads that expect them.
-  sigset_t all;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, nullptr);
+  const SignalsBlocked blocked;  // other signals are for the threads that expect them
   const sigset_t set = hangup();
   while (true) {
     int signal = 0;

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include <cerrno>
 
@@ -13,11 +12,7 @@ MachineLock::MachineLock(std::string_view name) : socket_(::socket(AF_UNIX, SOCK
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   fmt::format_to(&address.sun_path[1], "gfs-lock-{:x}", std::hash<std::string_view>()(name));
   is_held_elsewhere_ =
-      ::bind(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 && errno == EADDRINUSE;
-}
-
-MachineLock::~MachineLock() {
-  if (socket_ >= 0) ::close(socket_);
+      ::bind(socket_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 && errno == EADDRINUSE;
 }
 
 }  // namespace gfs

@@ -6,19 +6,18 @@
 
 #include <string_view>
 
+#include "base/runtime/unique_fd.h"
+
 namespace gfs {
 
 class MachineLock {
  public:
   explicit MachineLock(std::string_view name);
-  ~MachineLock();
-  MachineLock(const MachineLock&) = delete;
-  MachineLock& operator=(const MachineLock&) = delete;
 
   bool is_held_elsewhere() const { return is_held_elsewhere_; }
 
  private:
-  const int socket_;
+  const UniqueFd socket_;
   bool is_held_elsewhere_ = false;
 };
 

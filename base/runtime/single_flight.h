@@ -44,13 +44,7 @@ class SingleFlight {
   std::size_t size() const { return waiting_.size(); }
 
  private:
-  static Task<T> wait(Future<T> future) {
-    if constexpr (std::is_void_v<T>) {
-      co_await std::move(future);
-    } else {
-      co_return co_await std::move(future);
-    }
-  }
+  static Task<T> wait(Future<T> future) { co_return co_await std::move(future); }
 
   std::map<Key, WaitList<T>> waiting_;
   TaskGroup group_;

@@ -1,5 +1,7 @@
 #include "base/runtime/task_group.h"
 
+#include "base/scope_exit.h"
+
 namespace gfs {
 
 Task<> TaskGroup::idle() {
@@ -40,25 +42,18 @@ Task<Semaphore::Held> Semaphore::take(std::uint64_t amount) {
     co_return Held(state, amount);
   }
   // If cancelled before it is resumed, this task gives up its place in the queue; afterwards, the amount.
-  struct Place {
-    std::shared_ptr<State> state;
-    std::uint64_t ticket;
-    std::uint64_t amount;
-    bool kept = false;
-    ~Place() {
-      if (kept) return;
-      if (state->waiting.erase(ticket) == 0) {
-        state->available += amount;
-      }
-      state->hand_out();
-    }
-  };
-  Place place{state, ++state->last_ticket, amount};
+  const std::uint64_t ticket = ++state->last_ticket;
+  bool kept = false;
+  const ScopeExit leave([&] {
+    if (kept) return;
+    if (state->waiting.erase(ticket) == 0) state->available += amount;
+    state->hand_out();
+  });
   Promise<void> promise;
   Future<void> turn = promise.future();
-  state->waiting.emplace(place.ticket, std::pair{amount, std::move(promise)});
+  state->waiting.emplace(ticket, std::pair{amount, std::move(promise)});
   co_await std::move(turn);
-  place.kept = true;
+  kept = true;
   co_return Held(state, amount);
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/runtime/executor.h"
+#include "base/runtime/scoped_timer.h"
 #include "base/runtime/task.h"
 
 namespace gfs {
@@ -90,11 +91,7 @@ Task<T> detached(TaskGroup& group, Task<T> task) {
   Future<T> future = promise.future();
   group.spawn(std::move(task),
               [promise = std::move(promise)](Result<T> result) mutable { promise.set(std::move(result)); });
-  if constexpr (std::is_void_v<T>) {
-    co_await std::move(future);
-  } else {
-    co_return co_await std::move(future);
-  }
+  co_return co_await std::move(future);
 }
 
 // Runs all tasks concurrently. Their results have the order of the tasks. Never fails itself.
@@ -128,21 +125,11 @@ Task<T> with_deadline(Executor& executor, Instant deadline, std::string what, Ta
   Promise<T> promise;
   Future<T> future = promise.future();
   TaskGroup group;
-  struct Timer {
-    Executor& executor;
-    TimerId id = 0;
-    ~Timer() { executor.cancel(id); }
-  };
-  Timer timer{executor};
-  timer.id =
-      executor.at(deadline, [&promise, &what] { promise.set(fail(Code::deadline, "{}: no answer in time", what)); });
+  const ScopedTimer timer(executor, deadline,
+                          [&promise, &what] { promise.set(fail(Code::deadline, "{}: no answer in time", what)); });
   group.spawn(std::move(task), [&promise](Result<T> result) { promise.set(std::move(result)); });
   Result<T> result = co_await std::move(future).outcome();
-  if constexpr (std::is_void_v<T>) {
-    co_await std::move(result);
-  } else {
-    co_return co_await std::move(result);
-  }
+  co_return co_await std::move(result);
 }
 
 // A counted resource (bytes of a window, slots of a pool) with a queue of waiters, first come, first served. One

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <set>
 
+#include "base/runtime/unique_fd.h"
 #include "bus/monitoring/host_port.h"
 
 namespace gfs::bus {
@@ -58,16 +59,15 @@ std::set<std::string> conflicting_hosts(const std::string& host) {
 std::string claim_name(const std::string& host, int port) { return fmt::format("gfs/port-claim/{}/{}", host, port); }
 std::string offer_name(const std::string& host, int port) { return fmt::format("gfs/port-offer/{}/{}", host, port); }
 
-// Returns a socket on which `attach` (bind or connect) has succeeded with this abstract name, or -1.
-int abstract_socket(int type, const std::string& name, int (*attach)(int, const sockaddr*, socklen_t)) {
+// Returns a socket on which `attach` (bind or connect) has succeeded with this abstract name, or none.
+UniqueFd abstract_socket(int type, const std::string& name, int (*attach)(int, const sockaddr*, socklen_t)) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   const std::size_t length = name.copy(address.sun_path + 1, sizeof address.sun_path - 1);
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + length);
-  const int descriptor = ::socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (descriptor < 0 || attach(descriptor, reinterpret_cast<sockaddr*>(&address), size) == 0) return descriptor;
-  ::close(descriptor);
-  return -1;
+  UniqueFd descriptor(::socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (descriptor && attach(descriptor.get(), reinterpret_cast<sockaddr*>(&address), size) != 0) descriptor.reset();
+  return descriptor;
 }
 
 bool peer_is_trusted(int connection) {
@@ -85,15 +85,10 @@ PortClaim::PortClaim(const std::string& control) {
   const std::string own = canonical_host(at->host);
   socket_ = abstract_socket(SOCK_DGRAM, claim_name(own, at->port), ::bind);
   for (const std::string& host : conflicting_hosts(own)) {
-    pollfd offer{abstract_socket(SOCK_STREAM, offer_name(host, at->port), ::connect), POLLIN, 0};
-    if (offer.fd < 0) continue;
-    (void)::poll(&offer, 1, kReleaseTimeoutMs);  // the other daemon closes the connection after the port
-    ::close(offer.fd);
+    const UniqueFd connection = abstract_socket(SOCK_STREAM, offer_name(host, at->port), ::connect);
+    pollfd offer{connection.get(), POLLIN, 0};
+    if (connection) (void)::poll(&offer, 1, kReleaseTimeoutMs);  // the other daemon closes it after the port
   }
-}
-
-PortClaim::~PortClaim() {
-  if (socket_ >= 0) ::close(socket_);
 }
 
 PortOffer::PortOffer(EventLoop& loop, const std::string& host, int port, std::function<void()> release)
@@ -102,28 +97,25 @@ PortOffer::PortOffer(EventLoop& loop, const std::string& host, int port, std::fu
       port_(port),
       release_(std::move(release)),
       socket_(abstract_socket(SOCK_STREAM, offer_name(host_, port_), ::bind)) {
-  if (socket_ < 0) return;
-  (void)::listen(socket_, kClaimsBacklog);
+  if (!socket_) return;
+  (void)::listen(socket_.get(), kClaimsBacklog);
   // Edge-triggered, so that the loop does not spin if accept fails for lack of descriptors.
-  watch_ = loop_.watch(socket_, true, [this] { accept_claims(); });
+  watch_ = loop_.watch(socket_.get(), true, [this] { accept_claims(); });
 }
 
 PortOffer::~PortOffer() {
-  if (socket_ < 0) return;
-  loop_.unwatch(watch_);
-  ::close(socket_);
+  if (socket_) loop_.unwatch(watch_);
 }
 
 bool PortOffer::claimed() const {
   return std::ranges::any_of(conflicting_hosts(host_), [this](const std::string& host) {
-    const int claim = abstract_socket(SOCK_DGRAM, claim_name(host, port_), ::connect);
-    if (claim >= 0) ::close(claim);
-    return claim >= 0;
+    return static_cast<bool>(abstract_socket(SOCK_DGRAM, claim_name(host, port_), ::connect));
   });
 }
 
 void PortOffer::accept_claims() {
-  for (int connection; (connection = ::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC)) >= 0; ::close(connection)) {
+  for (int connection; (connection = ::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC)) >= 0;
+       ::close(connection)) {
     if (peer_is_trusted(connection)) release_();
   }
 }

@@ -15,6 +15,7 @@
 #include <string>
 
 #include "base/runtime/event_loop.h"
+#include "base/runtime/unique_fd.h"
 
 namespace gfs::bus {
 
@@ -23,12 +24,9 @@ class PortClaim {
  public:
   // Blocks for up to 10 s for each daemon that has to release the port. Does nothing unless `control` is a TCP address.
   explicit PortClaim(const std::string& control);
-  ~PortClaim();
-  PortClaim(const PortClaim&) = delete;
-  PortClaim& operator=(const PortClaim&) = delete;
 
  private:
-  int socket_ = -1;
+  UniqueFd socket_;
 };
 
 // Owned by HttpService; the loop's thread.
@@ -50,7 +48,7 @@ class PortOffer {
   const std::string host_;
   const int port_;
   const std::function<void()> release_;
-  int socket_ = -1;
+  UniqueFd socket_;
   EventLoop::WatchId watch_ = 0;
 };
 

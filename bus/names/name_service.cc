@@ -2,7 +2,6 @@
 
 #include <netdb.h>
 #include <pthread.h>
-#include <signal.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -14,6 +13,8 @@
 #include <system_error>
 #include <thread>
 #include <utility>
+
+#include "base/runtime/signals_blocked.h"
 
 namespace gfs::bus {
 
@@ -99,10 +100,7 @@ class SystemNames final : public NameService {
   }
 
   void start_thread() {
-    // Signals are for the main thread.
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    const SignalsBlocked blocked;  // signals are for the main thread
     try {
       std::thread([this] { work(); }).detach();
       ++threads_;
@@ -110,7 +108,6 @@ class SystemNames final : public NameService {
       if (threads_ == 0)
         finish(std::exchange(queue_, {}).front(), fail(Code::overloaded, "no thread: {}", error.what()));
     }
-    pthread_sigmask(SIG_SETMASK, &before, nullptr);
   }
 
   void work() {

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 #include "base/mutant.h"
 
 namespace gfs::bus {
@@ -119,10 +120,7 @@ bool Endorsements::add(ClusterId cluster, const std::vector<std::string>& texts)
   return any;
 }
 
-const Endorsement* Endorsements::of(const PublicKey& signer) const {
-  const auto found = by_signer_.find(signer);
-  return found == by_signer_.end() ? nullptr : &found->second;
-}
+const Endorsement* Endorsements::of(const PublicKey& signer) const { return find_or_null(by_signer_, signer); }
 
 std::vector<std::string> Endorsements::texts() const {
   std::vector<std::string> all;

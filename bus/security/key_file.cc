@@ -14,6 +14,7 @@
 #include <filesystem>
 
 #include "base/config.h"
+#include "base/runtime/unique_fd.h"
 #include "base/secrets.h"
 
 namespace gfs::bus {
@@ -25,20 +26,6 @@ constexpr std::size_t kMastersMax = 64;
 constexpr std::string_view kVersionLine = "\n# masters_version = ";
 constexpr std::string_view kTokenLine = "\n# used_token = ";
 constexpr std::string_view kMachineLine = "\n# of_machine = true";
-
-class Descriptor {
- public:
-  explicit Descriptor(int number) : number_(number) {}
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  ~Descriptor() {
-    if (number_ >= 0) ::close(number_);
-  }
-  int get() const { return number_; }
-
- private:
-  int number_;
-};
 
 // Checks the open descriptor, because the path may refer to a different file by now.
 Result<> check_private(int file, const std::string& path) {
@@ -119,7 +106,7 @@ Result<> write_all(int file, std::string_view text, const std::string& path) {
 }  // namespace
 
 Result<std::string> read_private_file(const std::string& path) {
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (file.get() < 0) return fail(open_error(path, errno));
   Result<> checked = check_private(file.get(), path);
   if (!checked) return fail(std::move(checked));
@@ -164,7 +151,7 @@ Result<> write_private_file(const std::string& path, std::string_view content, b
   ::unlink(temporary.c_str());
   Result<> written;
   {
-    const Descriptor file(
+    const UniqueFd file(
         ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, S_IRUSR | S_IWUSR));
     if (file.get() < 0) return fail(Code::read_only, "cannot write {}: {}", temporary, std::strerror(errno));
     written = write_all(file.get(), content, temporary);
@@ -174,7 +161,7 @@ Result<> write_private_file(const std::string& path, std::string_view content, b
                    std::strerror(errno));
   if (!written || !replace) ::unlink(temporary.c_str());
   if (!written) return written;
-  const Descriptor names(::open(folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const UniqueFd names(::open(folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (names.get() < 0 || ::fsync(names.get()) != 0)
     return fail(Code::io_error, "cannot write {}: {}", path, std::strerror(errno));
   return {};

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/scope_exit.h"
 #include "bus/dial_errors.h"
 #include "bus/security/introductions.h"
 #include "bus/security/roles.h"
@@ -61,10 +62,7 @@ Task<KeyFile> request_key(Executor& executor, Random& random, Bus& bus, Keyring&
   endpoint.set_cluster(token.cluster);
   // The leader may have joined after the token was made.
   Introductions introductions(endpoint, guest);
-  struct Detach {
-    Keyring& keys;
-    ~Detach() { keys.set_source({}); }
-  } const detach{guest};
+  const ScopeExit detach([&guest] { guest.set_source({}); });
   guest.set_source({{},
                     [&](const Address& address) { introductions.meet_soon(address); },
                     [&](const Address& address) { return introductions.meeting(address); }});

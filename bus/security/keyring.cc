@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/map_lookup.h"
 #include "base/mutant.h"
+#include "base/text.h"
 #include "bus/messages/keys.h"
 
 namespace gfs::bus {
@@ -34,9 +36,7 @@ std::vector<Address> controls_of(const Address& address) {
     return all;
   }
   const std::size_t begin = address.rfind(':') + 1;
-  unsigned port = 0;
-  const char* const end = address.data() + address.size();
-  if (std::from_chars(address.data() + begin, end, port).ptr != end) return all;
+  const unsigned port = parse_integer<unsigned>(address.substr(begin)).value_or(0);
   for (unsigned down = 1; down <= kPortsAfter && down < port; ++down)
     all.push_back(address.substr(0, begin) + std::to_string(port - down));
   return all;
@@ -166,10 +166,7 @@ bool Keyring::lets_in(const PublicKey& key, bool listens) const {
   return !listens || (holder.role != kMetrics && holder.role != kGuest && holder.path.empty());
 }
 
-std::shared_ptr<const Identity> Keyring::find(const PublicKey& key) const {
-  const auto found = table_->keys.find(key);
-  return found == table_->keys.end() ? nullptr : found->second;
-}
+std::shared_ptr<const Identity> Keyring::find(const PublicKey& key) const { return find_or(table_->keys, key); }
 
 std::vector<PublicKey> Keyring::keys_of(std::string_view node) const {
   std::vector<PublicKey> keys;

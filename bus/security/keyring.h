@@ -111,7 +111,6 @@ class Keyring {
     std::function<bool(const Address&)> busy;      // the key of this address is being looked up
   };
   void set_source(Source source) { source_ = std::move(source); }
-  void on_missing(std::function<bool()> refresh) { source_.refresh = std::move(refresh); }
   bool refresh() const { return source_.refresh && source_.refresh(); }
   // Whether a bus should delay connecting, because the key of this address is being fetched.
   bool waits_for(const Address& address) const;

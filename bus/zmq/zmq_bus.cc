@@ -163,21 +163,12 @@ Result<> ZmqBus::check_size(const Frames& frames) const {
   return {};
 }
 
-Result<> ZmqBus::count_sent(Result<> sent, std::size_t size) {
-  if (sent) {
-    ++counters_.sent;
-    counters_.bytes_sent += size;
-  } else if (sent.error().code == Code::unreachable || sent.error().code == Code::overloaded) {
-    ++counters_.undeliverable;
-  }
-  return sent;
-}
-
 Result<> ZmqBus::send(const Peer& to, Frames frames) {
   Result<> checked = check_size(frames);
   if (!checked) return checked;
   std::size_t size = frames.size();
-  if (to.dialled()) return count_sent(send_on_link(ZmqLink::Kind::control, to.address, std::move(frames)), size);
+  if (to.dialled())
+    return counters_.count_sent(send_on_link(ZmqLink::Kind::control, to.address, std::move(frames)), size);
   if (to.route.empty()) return fail(Code::invalid_argument, "the peer has neither address nor route");
   if (LentBytes::counts(listening_.control, frames.payload)) {
     std::shared_ptr<LentBytes>& lent = lent_[to.route];
@@ -188,7 +179,7 @@ Result<> ZmqBus::send(const Peer& to, Frames frames) {
     }
     frames.payload = lent->lend(frames.payload);
   }
-  return count_sent(send_back(to.route, frames), size);
+  return counters_.count_sent(send_back(to.route, frames), size);
 }
 
 bool ZmqBus::crowded(const Peer& to) {
@@ -242,7 +233,7 @@ Result<> ZmqBus::push(const Address& to, Frames frames) {
   Result<> checked = check_size(frames);
   if (!checked) return checked;
   std::size_t size = frames.size();
-  return count_sent(send_on_link(ZmqLink::Kind::data, to, std::move(frames)), size);
+  return counters_.count_sent(send_on_link(ZmqLink::Kind::data, to, std::move(frames)), size);
 }
 
 void ZmqBus::connect_ahead(const Address& to, Port port) {

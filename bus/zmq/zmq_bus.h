@@ -145,7 +145,6 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   Result<ZmqLink*> link_to(ZmqLink::Kind kind, const Address& to);
   Result<> send_on_link(ZmqLink::Kind kind, const Address& to, Frames frames);
   Links& links(ZmqLink::Kind kind) { return kind == ZmqLink::Kind::control ? controls_ : pushes_; }
-  Result<> count_sent(Result<> sent, std::size_t size);
 
   // The frames from `first` on. False: they are no valid message; it is counted and logged.
   bool take_frames(const Parts& parts, std::size_t first, const Peer& peer, Frames& frames, bool may_join = false);

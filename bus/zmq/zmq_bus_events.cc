@@ -61,8 +61,8 @@ Result<> ZmqBus::publish(std::string topic, Frames frames) {
   std::size_t size = frames.size();
   Bytes first = Bytes::of(std::move(topic));
   Sent sent = send_frames(xpub_->socket(), frames, &first);
-  if (sent != Sent::ok) return count_sent(fail(Code::overloaded, "an event could not be queued"), size);
-  return count_sent({}, size);
+  if (sent != Sent::ok) return counters_.count_sent(fail(Code::overloaded, "an event could not be queued"), size);
+  return counters_.count_sent({}, size);
 }
 
 // ZeroMQ reports only the first subscription and the last unsubscription of each prefix.

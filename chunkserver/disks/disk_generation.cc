@@ -1,9 +1,9 @@
 #include "chunkserver/disks/disk_generation.h"
 
 #include "base/disk/small_file.h"
-#include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "base/log.h"
+#include "chunkserver/format/checked_file.h"
 
 namespace gfs::chunkserver {
 
@@ -14,37 +14,28 @@ constexpr std::uint32_t kFormat = 1;
 constexpr std::size_t kBootSize = 36;
 constexpr std::size_t kSize = 8 + 4 + 8 + 8 + kBootSize + 4;
 constexpr const char* kPath = "generation";
+constexpr CheckedFile kFile{kPath, kMagic, kFormat, kSize};
 
 }  // namespace
 
 std::string encode_generation(const DiskGeneration& generation) {
   LittleEndianWriter out;
-  out.u64(kMagic);
-  out.u32(kFormat);
   out.u64(generation.confirmed);
   out.u64(generation.next);
   const std::string boot = generation.boot.substr(0, kBootSize);
   out.raw(std::string_view(boot));
   out.zeros(kBootSize - boot.size());
-  out.u32(crc32c(out.view()));
-  return out.take();
+  return kFile.encode(out);
 }
 
 Result<DiskGeneration> decode_generation(const Bytes& bytes) {
-  ByteReader in(bytes.span());
-  if (in.u64() != kMagic) return fail(Code::corrupt, "{}: it has the wrong magic", kPath);
-  const std::uint32_t format = in.u32();
-  if (!in.failed() && format != kFormat)
-    return fail(Code::wrong_version, "{}: format {}, this program reads {}", kPath, format, kFormat);
+  Result<ByteReader> in = kFile.decode(bytes);
+  if (!in) return fail(std::move(in));
   DiskGeneration generation;
-  generation.confirmed = in.u64();
-  generation.next = in.u64();
-  const std::span<const std::uint8_t> boot = in.span(kBootSize);
-  generation.boot.assign(reinterpret_cast<const char*>(boot.data()), boot.size());
-  generation.boot.resize(std::min(generation.boot.find('\0'), generation.boot.size()));
-  const std::uint32_t checksum = in.u32();
-  if (in.failed() || bytes.size() != kSize || checksum != crc32c(bytes.data(), kSize - 4))
-    return fail(Code::corrupt, "{}: its checksum does not match", kPath);
+  generation.confirmed = in->u64();
+  generation.next = in->u64();
+  const std::string_view boot = in->bytes(kBootSize);
+  generation.boot = boot.substr(0, boot.find('\0'));
   return generation;
 }
 

@@ -1,50 +1,35 @@
 #include "chunkserver/disks/disk_label.h"
 
-#include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
+#include "chunkserver/format/checked_file.h"
 
 namespace gfs::chunkserver {
 
 namespace {
 
-constexpr std::uint64_t kLabelMagic = 0x314b5344534647;  // "GFSDSK1"
-constexpr std::uint64_t kListMagic = 0x314c5344534647;   // "GFSDSL1"
-constexpr std::uint32_t kFormat = 1;
 constexpr std::size_t kLabelSize = 8 + 4 + 16 + 16 + 16 + 4;
 constexpr std::size_t kNameMax = 4096;
 constexpr std::size_t kListSizeMax = 8 + 4 + 4 + kDisksMax * (16 + 4 + kNameMax) + 4;
 constexpr const char* kLabelPath = "disk";
 constexpr const char* kListPath = "disks";
-
-// Checks magic, format and checksum; returns a reader of the fields between them.
-Result<ByteReader> begin(const Bytes& bytes, std::uint64_t magic, const char* path) {
-  ByteReader in(bytes.span());
-  if (in.u64() != magic) return fail(Code::corrupt, "{}: it has the wrong magic", path);
-  const std::uint32_t format = in.u32();
-  if (!in.failed() && format != kFormat)
-    return fail(Code::wrong_version, "{}: format {}, this program reads {}", path, format, kFormat);
-  const std::size_t body = bytes.size() - std::min<std::size_t>(bytes.size(), 4);
-  ByteReader end(bytes.span().subspan(body));
-  if (end.u32() != crc32c(bytes.data(), body) || end.failed())
-    return fail(Code::corrupt, "{}: its checksum does not match", path);
-  return in;
-}
+constexpr std::uint64_t kLabelMagic = 0x314b5344534647;  // "GFSDSK1"
+constexpr std::uint64_t kListMagic = 0x314c5344534647;   // "GFSDSL1"
+constexpr std::uint32_t kFormat = 1;
+constexpr CheckedFile kLabel{kLabelPath, kLabelMagic, kFormat};
+constexpr CheckedFile kList{kListPath, kListMagic, kFormat};
 
 }  // namespace
 
 std::string encode_disk_label(const DiskLabel& label) {
   LittleEndianWriter out;
-  out.u64(kLabelMagic);
-  out.u32(kFormat);
   out.raw(std::span<const std::uint8_t>(label.server.bytes));
   out.raw(std::span<const std::uint8_t>(label.cluster.bytes));
   out.raw(std::span<const std::uint8_t>(label.disk.bytes));
-  out.u32(crc32c(out.view()));
-  return out.take();
+  return kLabel.encode(out);
 }
 
 Result<DiskLabel> decode_disk_label(const Bytes& bytes) {
-  Result<ByteReader> in = begin(bytes, kLabelMagic, kLabelPath);
+  Result<ByteReader> in = kLabel.decode(bytes);
   if (!in) return fail(std::move(in).error());
   DiskLabel label;
   label.server.bytes = in->id();
@@ -57,8 +42,6 @@ Result<DiskLabel> decode_disk_label(const Bytes& bytes) {
 
 std::string encode_known_disks(const std::vector<KnownDisk>& disks) {
   LittleEndianWriter out;
-  out.u64(kListMagic);
-  out.u32(kFormat);
   out.u32(static_cast<std::uint32_t>(disks.size()));
   for (const KnownDisk& one : disks) {
     const std::string_view name = std::string_view(one.name).substr(0, kNameMax);
@@ -66,21 +49,18 @@ std::string encode_known_disks(const std::vector<KnownDisk>& disks) {
     out.u32(static_cast<std::uint32_t>(name.size()));
     out.raw(name);
   }
-  out.u32(crc32c(out.view()));
-  return out.take();
+  return kList.encode(out);
 }
 
 Result<std::vector<KnownDisk>> decode_known_disks(const Bytes& bytes) {
-  Result<ByteReader> in = begin(bytes, kListMagic, kListPath);
+  Result<ByteReader> in = kList.decode(bytes);
   if (!in) return fail(std::move(in).error());
   const std::uint32_t count = in->u32();
   std::vector<KnownDisk> disks;
   for (std::uint32_t i = 0; i < count && !in->failed() && disks.size() < kDisksMax; ++i) {
     KnownDisk one;
     one.disk.bytes = in->id();
-    const std::uint32_t size = in->u32();
-    std::span<const std::uint8_t> name = in->span(size);
-    one.name.assign(reinterpret_cast<const char*>(name.data()), name.size());
+    one.name = in->text();
     disks.push_back(std::move(one));
   }
   if (in->failed() || in->left() != 4 || disks.size() != count)

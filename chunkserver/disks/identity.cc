@@ -1,8 +1,8 @@
 #include "chunkserver/disks/identity.h"
 
-#include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "chunkserver/disks/disk_label.h"
+#include "chunkserver/format/checked_file.h"
 
 namespace gfs::chunkserver {
 
@@ -12,32 +12,24 @@ constexpr std::uint64_t kMagic = 0x31444953534647;  // "GFSSID1"
 constexpr std::uint32_t kFormat = 1;
 constexpr std::size_t kSize = 8 + 4 + 16 + 16 + 4;
 constexpr const char* kPath = "identity";
+constexpr CheckedFile kFile{kPath, kMagic, kFormat, kSize, "not an identity file"};
 
 }  // namespace
 
 std::string encode_identity(const Identity& identity) {
   LittleEndianWriter out;
-  out.u64(kMagic);
-  out.u32(kFormat);
   out.raw(std::span<const std::uint8_t>(identity.server.bytes));
   out.raw(std::span<const std::uint8_t>(identity.cluster.bytes));
-  out.u32(crc32c(out.view()));
-  return out.take();
+  return kFile.encode(out);
 }
 
 Result<Identity> decode_identity(const Bytes& bytes) {
-  ByteReader in(bytes.span());
-  if (in.u64() != kMagic) return fail(Code::corrupt, "{}: not an identity file", kPath);
-  const std::uint32_t format = in.u32();
-  if (!in.failed() && format != kFormat)
-    return fail(Code::wrong_version, "{}: format {}, this program reads {}", kPath, format, kFormat);
+  Result<ByteReader> in = kFile.decode(bytes);
+  if (!in) return fail(std::move(in));
   Identity identity;
-  identity.server.bytes = in.id();
-  identity.cluster.bytes = in.id();
-  const std::uint32_t checksum = in.u32();
-  if (in.failed() || bytes.size() != kSize || checksum != crc32c(bytes.data(), kSize - 4) || identity.server.nil()) {
-    return fail(Code::corrupt, "{}: its checksum does not match", kPath);
-  }
+  identity.server.bytes = in->id();
+  identity.cluster.bytes = in->id();
+  if (identity.server.nil()) return kFile.damaged();
   return identity;
 }
 

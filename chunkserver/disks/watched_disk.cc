@@ -1,5 +1,6 @@
 #include "chunkserver/disks/watched_disk.h"
 
+#include "base/scope_exit.h"
 #include "chunkserver/format/chunk_format.h"
 
 namespace gfs::chunkserver {
@@ -67,12 +68,8 @@ trace::Span WatchedDisk::span_of(Action action) {
 
 Task<File::StepsDone> WatchedDisk::watch_steps(std::vector<File::Step> steps, DiskStrain::Work work) {
   const Instant since = executor_.now();
-  struct Running {
-    WatchedDisk& disk;
-    std::uint64_t operation;
-    ~Running() { disk.health_.strain().end(operation, disk.executor_.now()); }
-  };
-  const Running running{*this, health_.strain().begin(work, since)};
+  const std::uint64_t operation = health_.strain().begin(work, since);
+  const ScopeExit end([&] { health_.strain().end(operation, executor_.now()); });
   Action action = work.syncs ? Action::sync : Action::write;
   Result<File::StepsDone> done = co_await trace::within(span_of(action), steps.front().file->run(steps)).outcome();
   const Instant now = executor_.now();

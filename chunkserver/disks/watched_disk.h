@@ -54,13 +54,7 @@ template <class T>
 Future<T> WatchedDisk::watch(Action action, Future<T> begun, DiskStrain::Work work) {
   Promise<T> promise;
   Future<T> watched = promise.future();
-  auto wait = [](Future<T> running) -> Task<T> {
-    if constexpr (std::is_void_v<T>) {
-      co_await std::move(running);
-    } else {
-      co_return co_await std::move(running);
-    }
-  };
+  auto wait = [](Future<T> running) -> Task<T> { co_return co_await std::move(running); };
   tasks_.spawn(trace::within(span_of(action), wait(std::move(begun))),
                [this, action, since = executor_.now(), operation = health_.strain().begin(work, executor_.now()),
                 promise = std::move(promise)](Result<T> result) mutable {

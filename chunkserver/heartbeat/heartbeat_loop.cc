@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "base/scope_exit.h"
 #include "bus/host_address.h"
 #include "bus/messages/client/master.h"
 
@@ -33,17 +34,10 @@ Task<T> HeartbeatLoop::unless_taken_over(Task<T> task) {
   Promise<T> promise;
   Future<T> future = promise.future();
   TaskGroup group;
-  struct Interrupt {
-    std::function<void()>& place;
-    ~Interrupt() { place = {}; }
-  } interrupt{interrupt_};
+  const ScopeExit disarm([this] { interrupt_ = {}; });
   interrupt_ = [&promise] { promise.set(fail(Code::cancelled, "another master leads")); };
   group.spawn(std::move(task), [&promise](Result<T> result) { promise.set(std::move(result)); });
-  if constexpr (std::is_void_v<T>) {
-    co_await std::move(future);
-  } else {
-    co_return co_await std::move(future);
-  }
+  co_return co_await std::move(future);
 }
 
 template <class M>

@@ -1,10 +1,10 @@
 #include "chunkserver/heartbeat/master_memory.h"
 
 #include "base/disk/small_file.h"
-#include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
 #include "base/log.h"
 #include "base/probe.h"
+#include "chunkserver/format/checked_file.h"
 #include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
@@ -15,40 +15,32 @@ constexpr std::uint64_t kMagic = 0x314e4545534647;  // "GFSEEN1"
 constexpr std::uint32_t kFormat = 1;
 constexpr std::size_t kSize = 8 + 4 + 16 + 3 * 8 + 4 + 8 + 4;
 constexpr const char* kPath = "master_seen";
+constexpr CheckedFile kFile{kPath, kMagic, kFormat, kSize};
 constexpr const char* kCountPath = "epochs_counted_since";
 }  // namespace
 
 std::string encode_master_seen(ClusterId cluster, const MasterSeen& seen) {
   LittleEndianWriter out;
-  out.u64(kMagic);
-  out.u32(kFormat);
   out.raw(std::span<const std::uint8_t>(cluster.bytes));
   out.u64(seen.position.epoch);
   out.u64(seen.position.term);
   out.u64(seen.position.index);
   out.u32(seen.position.check);
   out.u64(static_cast<std::uint64_t>(seen.epoch_since_ms));
-  out.u32(crc32c(out.view()));
-  return out.take();
+  return kFile.encode(out);
 }
 
 Result<MasterSeen> decode_master_seen(const Bytes& bytes, ClusterId cluster) {
-  ByteReader in(bytes.span());
-  if (in.u64() != kMagic) return fail(Code::corrupt, "{}: it has the wrong magic", kPath);
-  const std::uint32_t format = in.u32();
-  if (!in.failed() && format != kFormat)
-    return fail(Code::wrong_version, "{}: format {}, this program reads {}", kPath, format, kFormat);
+  Result<ByteReader> in = kFile.decode(bytes);
+  if (!in) return fail(std::move(in));
   ClusterId of;
-  of.bytes = in.id();
+  of.bytes = in->id();
   MasterSeen seen;
-  seen.position.epoch = in.u64();
-  seen.position.term = in.u64();
-  seen.position.index = in.u64();
-  seen.position.check = in.u32();
-  seen.epoch_since_ms = static_cast<std::int64_t>(in.u64());
-  const std::uint32_t checksum = in.u32();
-  if (in.failed() || bytes.size() != kSize || checksum != crc32c(bytes.data(), kSize - 4))
-    return fail(Code::corrupt, "{}: its checksum does not match", kPath);
+  seen.position.epoch = in->u64();
+  seen.position.term = in->u64();
+  seen.position.index = in->u64();
+  seen.position.check = in->u32();
+  seen.epoch_since_ms = static_cast<std::int64_t>(in->u64());
   if (of != cluster) return fail(Code::wrong_cluster, "{}: it belongs to cluster {}, not {}", kPath, of, cluster);
   return seen;
 }

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "base/runtime/scoped_timer.h"
+#include "base/scope_exit.h"
 #include "chunkserver/format/block_checksums.h"
 #include "chunkserver/monitoring/counters.h"
 
@@ -313,11 +314,7 @@ Task<> AppendService::seal(PrimaryOrder::Chunk chunk) {
 
 Task<> AppendService::seal_now(PrimaryOrder::Chunk chunk) {
   ++chunk->closed;
-  struct Open {
-    PrimaryOrder::Chunk chunk;
-    ~Open() { --chunk->closed; }
-  };
-  Open open{chunk};
+  const ScopeExit reopen([chunk] { --chunk->closed; });
   co_await import(chunk);
   // First complete everything before the seal, including an earlier seal: then a member with the seal has only
   // committed bytes.

@@ -49,7 +49,6 @@ class ConfigureService {
 
  private:
   using Key = std::pair<ChunkHandle, Version>;
-  using Failures = std::vector<Reason>;
 
   Result<> check(const bus::Configure& ask) const;
   Result<> may_lead(const bus::Configure& ask) const;

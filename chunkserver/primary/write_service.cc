@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "base/runtime/scoped_timer.h"
+#include "base/scope_exit.h"
 #include "chunkserver/format/block_checksums.h"
 #include "chunkserver/monitoring/counters.h"
 
@@ -284,11 +285,7 @@ Task<bus::Done> WriteService::truncate(bus::TruncateChunk ask, bus::Caller) {
   }
   if (ask.length < chunk->end) co_await order_.unfrozen(*chunk);
   ++chunk->closed;
-  struct Open {
-    PrimaryOrder::Chunk chunk;
-    ~Open() { --chunk->closed; }
-  };
-  Open open{chunk};
+  const ScopeExit reopen([chunk] { --chunk->closed; });
   co_await order_.settled(chunk);
   const bool only_stamps = ask.length == order_.settings().chunk_size && ask.ctime_ns > 0;
   if (ask.length >= chunk->end && !only_stamps) {

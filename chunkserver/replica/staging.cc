@@ -4,6 +4,8 @@
 #include <string>
 
 #include "base/encoding/crc32c.h"
+#include "base/runtime/scoped_timer.h"
+#include "base/scope_exit.h"
 #include "chunkserver/format/chunk_format.h"
 #include "chunkserver/monitoring/counters.h"
 
@@ -102,18 +104,8 @@ Task<StagedFragment> Staging::wait(RequestId id, std::uint32_t part, ChunkHandle
     Future<void> come = promise.future();
     const std::uint64_t number = ++last_waiter_;
     waiting_.emplace(std::pair(key, number), std::move(promise));
-    struct Leave {
-      Staging& staging;
-      Key key;
-      std::uint64_t number;
-      Executor& executor;
-      TimerId timer;
-      ~Leave() {
-        executor.cancel(timer);
-        staging.waiting_.erase({key, number});  // in case the waiter was cancelled
-      }
-    };
-    Leave leave{*this, key, number, executor_, executor_.at(until, [this, key] { wake(key); })};
+    const ScopeExit leave([&] { waiting_.erase({key, number}); });  // in case the waiter is cancelled
+    const ScopedTimer timer(executor_, until, [this, key] { wake(key); });
     co_await std::move(come);
   }
 }

@@ -39,7 +39,6 @@ class WriteOrder {
 
   Version version() const { return version_; }
   Serial expected() const { return started_.next(); }
-  Serial last_applied() const { return applied_; }
 
  private:
   Version version_;

@@ -7,6 +7,7 @@
 #include "base/encoding/crc32c.h"
 #include "base/encoding/hash64.h"
 #include "base/log.h"
+#include "base/scope_exit.h"
 #include "chunkserver/store/chunk_use.h"
 #include "chunkserver/store/damaged_files.h"
 
@@ -16,14 +17,6 @@ namespace {
 
 constexpr std::uint64_t kWrittenBackEvery = 1ull << 20;
 constexpr std::uint32_t kAtOnce = kFragmentMax / kBlockSize;
-
-struct Installing {
-  explicit Installing(std::shared_ptr<Copy> of) : copy(std::move(of)) { copy->installing = true; }
-  Installing(const Installing&) = delete;
-  Installing& operator=(const Installing&) = delete;
-  ~Installing() { copy->installing = false; }
-  std::shared_ptr<Copy> copy;
-};
 
 bool same(const std::map<std::uint32_t, BlockAtHand>& blocks, std::uint32_t block, const BlockAtHand& wanted) {
   auto found = blocks.find(block);
@@ -265,7 +258,8 @@ Task<> ChunkCopies::install_copy_now(ChunkHandle handle, Version promised, CopyT
   std::shared_ptr<Copy> copy = chunk->copy;
   if (!copy || copy->dropped) co_await fail(Code::conflict, "chunk {}: no copy is in progress", handle);
   co_await check_install(*chunk, promised, target);
-  Installing installing(copy);
+  copy->installing = true;
+  const ScopeExit installed([copy] { copy->installing = false; });
   co_await quiet(copy);  // running writes must not change a block after it is checked below
   if (target.state.suspect && chunk->suspect) co_await check_no_unknown_bytes(chunk, length);
 

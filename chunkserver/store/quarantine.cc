@@ -1,7 +1,8 @@
 #include "chunkserver/store/quarantine.h"
 
-#include <charconv>
 #include <iterator>
+
+#include "base/text.h"
 
 namespace gfs::chunkserver {
 
@@ -12,10 +13,8 @@ constexpr std::size_t kStem = 4 * (kDigits + 1) + 1;
 
 std::optional<std::uint64_t> number_at(std::string_view name, std::size_t field) {
   std::string_view digits = name.substr(field * (kDigits + 1), kDigits);
-  std::uint64_t value = 0;
-  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-  if (error != std::errc{} || end != digits.data() + kDigits || hex(value) != digits) return std::nullopt;
-  return value;
+  const auto value = parse_integer<std::uint64_t>(digits, 16);
+  return value && hex(*value) == digits ? value : std::nullopt;
 }
 
 }  // namespace

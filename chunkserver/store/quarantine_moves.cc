@@ -7,22 +7,10 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/scope_exit.h"
 #include "chunkserver/store/chunk_use.h"
 
 namespace gfs::chunkserver {
-
-namespace {
-
-// While it exists, no other operation gets the chunk.
-struct Leaving {
-  explicit Leaving(Chunk* of) : chunk(of) { chunk->leaving = true; }
-  Leaving(const Leaving&) = delete;
-  Leaving& operator=(const Leaving&) = delete;
-  ~Leaving() { chunk->leaving = false; }
-  Chunk* chunk;
-};
-
-}  // namespace
 
 Task<> QuarantineMoves::quarantine(ChunkHandle handle, Version version, Version fence, Garbage why, WallMs now) {
   return detached(core_.tasks, quarantine_now(handle, version, fence, why, now));
@@ -72,7 +60,8 @@ Task<> QuarantineMoves::quarantine_now(ChunkHandle handle, Version version, Vers
   }
   if (changed || chunk->activity->users > 1) co_await fail(Code::conflict, "chunk {}: it is in use", handle);
   CHECK(chunk->activity->in_flight.empty() && !chunk->copy, "nothing writes to a replica that goes into quarantine");
-  Leaving leaving(chunk);
+  chunk->leaving = true;  // no other operation gets the chunk meanwhile
+  const ScopeExit left([chunk] { chunk->leaving = false; });
   core_.files.close(handle);
   const Quarantined entry{.handle = handle,
                           .version = chunk->version,

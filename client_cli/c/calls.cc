@@ -1,7 +1,6 @@
 // gfs_calls: the completion queue for asynchronous calls.
 #include "client_cli/c/calls.h"
 
-#include <signal.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -9,6 +8,9 @@
 #include <map>
 #include <mutex>
 #include <thread>
+
+#include "base/runtime/signals_blocked.h"
+#include "base/runtime/unique_fd.h"
 
 using namespace gfs;  // the C API is in the global namespace
 
@@ -22,16 +24,9 @@ struct Finished {
 // Filled on the threads of clients, some of which may outlive the gfs_calls.
 class Results {
  public:
-  Results() : descriptor_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
-  Results(const Results&) = delete;
-  Results& operator=(const Results&) = delete;
-  ~Results() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-
   void put(Finished one) {
     const std::lock_guard lock(mutex_);
-    if (finished_.empty()) (void)::eventfd_write(descriptor_, 1);
+    if (finished_.empty()) (void)::eventfd_write(descriptor_.get(), 1);
     finished_.push_back(std::move(one));
   }
   bool take(Finished& to) {
@@ -40,13 +35,13 @@ class Results {
     to = std::move(finished_.front());
     finished_.pop_front();
     eventfd_t ignored = 0;
-    if (finished_.empty()) (void)::eventfd_read(descriptor_, &ignored);
+    if (finished_.empty()) (void)::eventfd_read(descriptor_.get(), &ignored);
     return true;
   }
-  int descriptor() const { return descriptor_; }
+  int descriptor() const { return descriptor_.get(); }
 
  private:
-  const int descriptor_;
+  const UniqueFd descriptor_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::mutex mutex_;
   std::deque<Finished> finished_;
 };
@@ -76,14 +71,6 @@ class LongCalls : public std::enable_shared_from_this<LongCalls> {
   };
 
   void start_thread() {
-    struct SignalsBlocked {
-      sigset_t all{}, before{};
-      SignalsBlocked() {
-        sigfillset(&all);
-        pthread_sigmask(SIG_SETMASK, &all, &before);
-      }
-      ~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before, nullptr); }
-    };
     const SignalsBlocked blocked;
     std::thread([self = shared_from_this()] { self->work(); }).detach();
     ++threads_;

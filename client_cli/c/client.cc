@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "base/log.h"
+#include "base/runtime/unique_fd.h"
 #include "base/trace/span.h"
 #include "bus/address.h"
 #include "bus/zmq/zmq_context.h"
@@ -55,18 +56,13 @@ Result<client::Settings> settings_of(const char* masters, const gfs_options* giv
 constexpr std::size_t kDescriptors = 16;
 
 Result<> check_descriptors() {
-  std::vector<int> tried;
-  while (tried.size() < kDescriptors && (tried.empty() || tried.back() >= 0)) {
-    tried.push_back(::eventfd(0, EFD_CLOEXEC));
+  std::vector<UniqueFd> tried;
+  while (tried.size() < kDescriptors) {
+    if (!tried.emplace_back(::eventfd(0, EFD_CLOEXEC)))
+      return fail(Code::overloaded, "a client needs {} file descriptors, and this process has only {} left: {}",
+                  kDescriptors, tried.size() - 1, std::strerror(errno));
   }
-  const int why = errno;
-  const bool enough = tried.back() >= 0;
-  for (const int one : tried) {
-    if (one >= 0) ::close(one);
-  }
-  if (enough) return {};
-  return fail(Code::overloaded, "a client needs {} file descriptors, and this process has only {} left: {}",
-              kDescriptors, tried.size() - 1, std::strerror(why));
+  return {};
 }
 
 // ZeroMQ starts its threads with the first socket. Trigger that now, while descriptors are known to be available.

@@ -8,6 +8,7 @@
 #include "base/runtime/task_group.h"
 #include "client_cli/cli/commands/operands.h"
 #include "client_cli/cli/commands/trash/trash_items.h"
+#include "client_cli/cli/session/server_choice.h"
 #include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
@@ -69,7 +70,6 @@ std::vector<std::string> CompletionSources::remote_names(const std::string& dire
 }
 
 std::vector<std::string> CompletionSources::servers() {
-  using Servers = std::vector<bus::ServerInfo>;
   Result<Servers> found = ask<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
   std::vector<std::string> names;
   if (!found) return names;

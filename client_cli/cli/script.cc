@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/runtime/unique_fd.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/script_lines.h"
@@ -79,14 +80,12 @@ int run_script(Session& session) {
 
 int run_script_file(Session& session, const std::string& path) {
   session.enter_shell(false);
-  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) {
+  const UniqueFd descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!descriptor) {
     const std::string why = std::strerror(errno);
     return session.report("", {Code::io_error, path + ": " + why, {{std::string(kThisMachine), why}}});
   }
-  const int code = run_lines(session, LocalSource::borrowed(descriptor, path, interrupted), path);
-  ::close(descriptor);
-  return code;
+  return run_lines(session, LocalSource::borrowed(descriptor.get(), path, interrupted), path);
 }
 
 bool names_script(const Words& words) {

@@ -1,38 +1,18 @@
 #include "client_cli/client/blocking.h"
 
-#include <pthread.h>
 #include <unistd.h>
 
-#include <csignal>
 #include <future>
 #include <thread>
 
 #include "base/random.h"
 #include "base/runtime/event_loop.h"
+#include "base/runtime/signals_blocked.h"
 #include "base/trace/exporter.h"
 #include "bus/zmq/zmq_bus.h"
 #include "client_cli/client/cluster/idle_pace.h"
 
 namespace gfs::client {
-
-namespace {
-
-class SignalsBlocked {
- public:
-  SignalsBlocked() {
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before_);
-  }
-  SignalsBlocked(const SignalsBlocked&) = delete;
-  SignalsBlocked& operator=(const SignalsBlocked&) = delete;
-  ~SignalsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-
- private:
-  sigset_t before_{};
-};
-
-}  // namespace
 
 struct Blocking::Parts {
   EventLoop loop;

@@ -90,11 +90,7 @@ class Blocking {
   template <class T>
   static Task<T> holder(std::function<Task<T>(Filesystem&)> work, Filesystem& filesystem) {
     Result<T> result = co_await work(filesystem).outcome();
-    if constexpr (std::is_void_v<T>) {
-      co_await std::move(result);
-    } else {
-      co_return co_await std::move(result);
-    }
+    co_return co_await std::move(result);
   }
   template <class T>
   void spawn(std::function<Task<T>(Filesystem&)> work, std::move_only_function<void(Result<T>)> done) {

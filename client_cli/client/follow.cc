@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/probe.h"
+#include "base/runtime/scoped_timer.h"
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/client/subscriber.h"
 
@@ -216,14 +217,9 @@ Task<> Follower::wait() {
   if (settled_ != reasons_ || cut_to_ || (removed_ && !awaits_write_) || error_) co_return;
   Executor& executor = file_->context().executor;
   Future<void> woken = woken_.wait();
-  struct Timer {
-    Executor& executor;
-    TimerId id = 0;
-    ~Timer() { executor.cancel(id); }
-  };
-  Timer timer{executor};
+  std::optional<ScopedTimer> timer;
   const Instant again = awaits_write_ ? executor.now() + kLookAtSkipped : gap_;
-  if (again != Instant::max()) timer.id = executor.at(again, [this] { note(); });
+  if (again != Instant::max()) timer.emplace(executor, again, [this] { note(); });
   TaskGroup group;
   if (growing_ && !awaits_write_) group.spawn(watch_chunk(), [this](Result<>) { note(); });
   co_await std::move(woken);

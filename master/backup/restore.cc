@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "base/log.h"
+#include "base/runtime/unique_fd.h"
 #include "bus/security/roles.h"
 
 namespace gfs::master {
@@ -22,16 +23,13 @@ constexpr std::size_t kPiece = 512 << 10;
 class LocalFile {
  public:
   explicit LocalFile(int descriptor) : descriptor_(descriptor) {}
-  LocalFile(const LocalFile&) = delete;
-  LocalFile& operator=(const LocalFile&) = delete;
-  ~LocalFile() { ::close(descriptor_); }
 
   Result<Bytes> read(std::uint64_t offset, std::uint64_t size) const {
     std::string piece(std::min<std::uint64_t>(size, kPiece), '\0');
     std::size_t have = 0;
     while (have < piece.size()) {
       const ssize_t got =
-          ::pread(descriptor_, piece.data() + have, piece.size() - have, static_cast<off_t>(offset + have));
+          ::pread(descriptor_.get(), piece.data() + have, piece.size() - have, static_cast<off_t>(offset + have));
       if (got < 0 && errno == EINTR) continue;
       if (got < 0) return fail(Code::io_error, "cannot be read: {}", std::strerror(errno));
       if (got == 0) break;
@@ -42,7 +40,7 @@ class LocalFile {
   }
 
  private:
-  const int descriptor_;
+  const UniqueFd descriptor_;
 };
 
 Result<std::shared_ptr<LocalFile>> open_file(const std::string& path) {

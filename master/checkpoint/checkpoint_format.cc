@@ -1,9 +1,8 @@
 #include "master/checkpoint/checkpoint_format.h"
 
-#include <charconv>
-
 #include "base/encoding/crc32c.h"
 #include "base/encoding/little_endian.h"
+#include "base/text.h"
 
 namespace gfs::master {
 
@@ -34,10 +33,8 @@ std::uint32_t block_crc(std::uint32_t before, std::string_view block, std::uint3
 std::string checkpoint_name(std::uint64_t index) { return fmt::format("{:016x}{}", index, kSuffix); }
 
 std::uint64_t parse_checkpoint_name(std::string_view name) {
-  if (name.size() != 16 + kSuffix.size() || !name.ends_with(kSuffix)) return 0;
-  std::uint64_t index = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + 16, index, 16);
-  return error == std::errc() && checkpoint_name(index) == name ? index : 0;
+  const std::uint64_t index = parse_integer<std::uint64_t>(name.substr(0, 16), 16).value_or(0);
+  return checkpoint_name(index) == name ? index : 0;
 }
 
 void CheckpointEncoder::begin(std::string& text, const CheckpointHeader& header) {

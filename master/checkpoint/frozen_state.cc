@@ -1,5 +1,7 @@
 #include "master/checkpoint/frozen_state.h"
 
+#include <algorithm>
+
 #include "base/encoding/little_endian.h"
 #include "master/namespace/consistency.h"
 
@@ -13,93 +15,101 @@ EntryMap::Frozen frozen_if_used(const auto& table) { return table.size() > 0 ? t
 }  // namespace
 
 FrozenState::FrozenState(const MasterState& state)
-    : index_(state.index_),
-      inodes_(state.tables_.names.inodes().freeze()),
-      entries_(state.tables_.names.entries().freeze()),
+    : inodes_(state.tables_.names.inodes().freeze()),
+      attributes_(state.tables_.names.inodes().freeze_attributes()),
+      details_(state.tables_.names.inodes().freeze_details()),
       chunks_(state.tables_.chunks.freeze()),
       sessions_(state.tables_.sessions.freeze()),
+      entries_(state.tables_.names.entries().freeze()),
       trash_(state.tables_.names.trash().freeze()),
-      policies_(state.tables_.names.policies().freeze()),
-      snapshots_(state.tables_.names.snapshots().freeze()),
-      directives_(state.tables_.directives.freeze()),
-      cursors_(state.tables_.cursors.freeze()),
-      retention_(state.tables_.names.retention().freeze()),
-      keys_(state.tables_.keys.freeze()),
-      alerts_(state.tables_.alerts.freeze()),
-      pack_holds_(state.tables_.pack_holds.freeze()),
-      groups_(state.tables_.groups.freeze(state.level() >= kLevelOfLosses)),
-      attributes_(state.tables_.names.inodes().freeze_attributes()),
       links_(frozen_if_used(state.tables_.names.links())),
       unfinished_(frozen_if_used(state.tables_.names.unfinished())),
       packs_(frozen_if_used(state.tables_.names.packs())),
-      schedules_(state.tables_.schedules.freeze()),
-      details_(state.tables_.names.inodes().freeze_details()),
       xattrs_(frozen_if_used(state.tables_.names.xattrs())),
-      expired_gaps_(state.tables_.names.retention().freeze_gaps()),
-      mounts_(state.tables_.mounts.freeze()),
-      directory_groups_(state.tables_.directory_groups.freeze()),
-      expiry_(state.tables_.expiry.freeze()),
-      deletions_(state.deletions().freeze()),
-      snapshot_locks_(state.names().snapshots().freeze_locks()),
-      schedule_locks_(state.schedules().freeze_locks()),
-      restored_(state.restored().freeze()),
-      claims_(state.claims().freeze()),
-      undeletes_(frozen_if_used(state.undeletes())),
-      cuts_(state.cuts().freeze()),
-      barred_files_(state.names().trash().freeze_barred()) {
-  if (state.tables_.order_lead > 0) put(order_lead_, static_cast<std::uint64_t>(state.tables_.order_lead));
-  if (state.tables_.names.pending_copy()) pending_copy_ = state.tables_.names.pending_copy()->freeze();
-  put(head_, state.index_);
-  put(head_, static_cast<std::uint64_t>(state.last_time_));
-  put(head_, state.tables_.last_handle.value);
-  put(head_, state.tables_.names.inodes().last().value);
-  put(head_, state.chunk_size_);
-  put(head_, static_cast<std::uint64_t>(state.tables_.chunks.size()));
-  if (state.tables_.epoch > 1) put(head_, state.tables_.epoch);
-  for (const auto& [id, server] : state.tables_.servers) {
-    put_uuid(servers_, id);
-    put_text(servers_, server.control);
-    put_text(servers_, server.data);
-    put_text(servers_, server.rack);
+      undeletes_(frozen_if_used(state.undeletes())) {
+  std::string& head = whole_[PieceKind::head];
+  put(head, state.index_);
+  put(head, static_cast<std::uint64_t>(state.last_time_));
+  put(head, state.tables_.last_handle.value);
+  put(head, state.tables_.names.inodes().last().value);
+  put(head, state.chunk_size_);
+  put(head, static_cast<std::uint64_t>(state.tables_.chunks.size()));
+  if (state.tables_.epoch > 1) put(head, state.tables_.epoch);
+  freeze_small_tables(state);
+  freeze_servers(state);
+}
+
+void FrozenState::freeze_small_tables(const MasterState& state) {
+  const auto& tables = state.tables_;
+  whole_[PieceKind::policies] = tables.names.policies().freeze();
+  whole_[PieceKind::snapshots] = tables.names.snapshots().freeze();
+  whole_[PieceKind::snapshot_locks] = tables.names.snapshots().freeze_locks();
+  whole_[PieceKind::directives] = tables.directives.freeze();
+  whole_[PieceKind::cursors] = tables.cursors.freeze();
+  whole_[PieceKind::cursor_statuses] = tables.cursors.freeze_statuses();
+  whole_[PieceKind::cursor_paths] = tables.cursors.freeze_paths();
+  whole_[PieceKind::retention] = tables.names.retention().freeze();
+  whole_[PieceKind::expired_gaps] = tables.names.retention().freeze_gaps();
+  whole_[PieceKind::keys] = tables.keys.freeze();
+  whole_[PieceKind::alerts] = tables.alerts.freeze();
+  whole_[PieceKind::pack_holds] = tables.pack_holds.freeze();
+  whole_[PieceKind::schedules] = tables.schedules.freeze();
+  whole_[PieceKind::schedule_locks] = tables.schedules.freeze_locks();
+  whole_[PieceKind::expiry] = tables.expiry.freeze();
+  whole_[PieceKind::deletions] = tables.deletions.freeze();
+  whole_[PieceKind::restored] = tables.restored.freeze();
+  whole_[PieceKind::cuts] = tables.cuts.freeze();
+  if (state.level() >= kLevelOfLosses) whole_[PieceKind::losses] = tables.losses.freeze();
+  if (tables.confirmed_epoch > 1) put(whole_[PieceKind::confirmed_epoch], tables.confirmed_epoch);
+  if (tables.order_lead > 0) put(whole_[PieceKind::order_lead], static_cast<std::uint64_t>(tables.order_lead));
+
+  stacked_[PieceKind::groups] = tables.groups.freeze(state.level() >= kLevelOfLosses);
+  stacked_[PieceKind::claims] = tables.claims.freeze();
+  stacked_[PieceKind::barred_files] = tables.names.trash().freeze_barred();
+  stacked_[PieceKind::mounts] = tables.mounts.freeze();
+  stacked_[PieceKind::directory_groups] = tables.directory_groups.freeze();
+  if (tables.names.pending_copy()) stacked_[PieceKind::pending_copy] = tables.names.pending_copy()->freeze();
+  // These are loaded in the order in which they were made.
+  for (const PieceKind kind : {PieceKind::mounts, PieceKind::directory_groups, PieceKind::pending_copy})
+    std::ranges::reverse(stacked_[kind]);
+}
+
+void FrozenState::freeze_servers(const MasterState& state) {
+  for (std::string& piece = whole_[PieceKind::servers]; const auto& [id, server] : state.tables_.servers) {
+    put_uuid(piece, id);
+    put_text(piece, server.control);
+    put_text(piece, server.data);
+    put_text(piece, server.rack);
   }
-  for (const auto& [id, presence] : state.tables_.absent) {
-    put_uuid(absent_, id);
-    put(absent_, static_cast<std::uint8_t>(presence));
+  for (std::string& piece = whole_[PieceKind::absent]; const auto& [id, presence] : state.tables_.absent) {
+    put_uuid(piece, id);
+    put(piece, static_cast<std::uint8_t>(presence));
   }
-  for (const auto& [id, disks] : state.tables_.disks) {
+  for (std::string& piece = whole_[PieceKind::disks]; const auto& [id, disks] : state.tables_.disks) {
     for (const SeenDisk& one : disks) {
-      put_uuid(disks_, id);
-      put_uuid(disks_, one.disk);
-      put(disks_, one.generation);
-      put(disks_, one.written);
-      put(disks_, one.synced);
+      put_uuid(piece, id);
+      put_uuid(piece, one.disk);
+      put(piece, one.generation);
+      put(piece, one.written);
+      put(piece, one.synced);
     }
   }
-  for (const bus::MasterInfo& one : state.tables_.masters) {
-    put(masters_, one.id.value);
-    put(masters_, static_cast<std::uint8_t>(one.learner));
-    put_text(masters_, one.address);
+  for (std::string& piece = whole_[PieceKind::masters]; const bus::MasterInfo& one : state.tables_.masters) {
+    put(piece, one.id.value);
+    put(piece, static_cast<std::uint8_t>(one.learner));
+    put_text(piece, one.address);
   }
-  cursor_statuses_ = state.tables_.cursors.freeze_statuses();
-  cursor_paths_ = state.tables_.cursors.freeze_paths();
-  if (state.level() >= kLevelOfLosses) losses_ = state.tables_.losses.freeze();
-  if (state.tables_.confirmed_epoch > 1) put(confirmed_epoch_, state.tables_.confirmed_epoch);
   if (state.tables_.level < 3) return;  // the program before is to read it
-  put(names_, state.tables_.level);
+  std::string& names = whole_[PieceKind::names];
+  put(names, state.tables_.level);
   for (const auto& [id, server] : state.tables_.servers) {
-    put_uuid(names_, id);
-    put_text(names_, server.name);
+    put_uuid(names, id);
+    put_text(names, server.name);
   }
 }
 
 bool FrozenState::next_of(PieceKind kind, std::string& piece) {
   switch (kind) {
-    case PieceKind::head:
-      piece = std::exchange(head_, {});
-      return !piece.empty();
-    case PieceKind::servers:
-      piece = std::exchange(servers_, {});
-      return !piece.empty();
     case PieceKind::inodes:
       return inodes_.next(piece);
     case PieceKind::entries:
@@ -110,29 +120,6 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
       return sessions_.next(piece);
     case PieceKind::trash:
       return trash_.next(piece);
-    case PieceKind::policies:
-      piece = std::exchange(policies_, {});
-      return !piece.empty();
-    case PieceKind::snapshots:
-      piece = std::exchange(snapshots_, {});
-      return !piece.empty();
-    case PieceKind::directives:
-      piece = std::exchange(directives_, {});
-      return !piece.empty();
-    case PieceKind::cursors:
-      piece = std::exchange(cursors_, {});
-      return !piece.empty();
-    case PieceKind::absent:
-      piece = std::exchange(absent_, {});
-      return !piece.empty();
-    case PieceKind::groups:
-      if (groups_.empty()) return false;
-      piece = std::move(groups_.back());
-      groups_.pop_back();
-      return true;
-    case PieceKind::disks:
-      piece = std::exchange(disks_, {});
-      return !piece.empty();
     case PieceKind::attributes:
       return attributes_.next(piece);
     case PieceKind::links:
@@ -141,93 +128,22 @@ bool FrozenState::next_of(PieceKind kind, std::string& piece) {
       return unfinished_.next(piece);
     case PieceKind::packs:
       return packs_.next(piece);
-    case PieceKind::retention:
-      piece = std::exchange(retention_, {});
-      return !piece.empty();
-    case PieceKind::masters:
-      piece = std::exchange(masters_, {});
-      return !piece.empty();
-    case PieceKind::keys:
-      piece = std::exchange(keys_, {});
-      return !piece.empty();
-    case PieceKind::names:
-      piece = std::exchange(names_, {});
-      return !piece.empty();
-    case PieceKind::alerts:
-      piece = std::exchange(alerts_, {});
-      return !piece.empty();
-    case PieceKind::pack_holds:
-      piece = std::exchange(pack_holds_, {});
-      return !piece.empty();
-    case PieceKind::cursor_statuses:
-      piece = std::exchange(cursor_statuses_, {});
-      return !piece.empty();
-    case PieceKind::pending_copy:
-      if (next_of_copy_ == pending_copy_.size()) return false;
-      piece = std::move(pending_copy_[next_of_copy_++]);
-      return true;
-    case PieceKind::schedules:
-      piece = std::exchange(schedules_, {});
-      return !piece.empty();
     case PieceKind::details:
       return details_.next(piece);
     case PieceKind::xattrs:
       return xattrs_.next(piece);
-    case PieceKind::expired_gaps:
-      piece = std::exchange(expired_gaps_, {});
-      return !piece.empty();
-    case PieceKind::mounts:
-      if (next_of_mounts_ == mounts_.size()) return false;
-      piece = std::move(mounts_[next_of_mounts_++]);
-      return true;
-    case PieceKind::losses:
-      piece = std::exchange(losses_, {});
-      return !piece.empty();
-    case PieceKind::confirmed_epoch:
-      piece = std::exchange(confirmed_epoch_, {});
-      return !piece.empty();
-    case PieceKind::directory_groups:
-      if (next_of_directory_groups_ == directory_groups_.size()) return false;
-      piece = std::move(directory_groups_[next_of_directory_groups_++]);
-      return true;
-    case PieceKind::cursor_paths:
-      piece = std::exchange(cursor_paths_, {});
-      return !piece.empty();
-    case PieceKind::expiry:
-      piece = std::exchange(expiry_, {});
-      return !piece.empty();
-    case PieceKind::order_lead:
-      piece = std::exchange(order_lead_, {});
-      return !piece.empty();
     case PieceKind::undeletes:
       return undeletes_.next(piece);
-    case PieceKind::cuts:
-      piece = std::exchange(cuts_, {});
-      return !piece.empty();
-    case PieceKind::barred_files:
-      if (barred_files_.empty()) return false;
-      piece = std::move(barred_files_.back());
-      barred_files_.pop_back();
-      return true;
-    case PieceKind::claims:
-      if (claims_.empty()) return false;
-      piece = std::move(claims_.back());
-      claims_.pop_back();
-      return true;
-    case PieceKind::restored:
-      piece = std::exchange(restored_, {});
-      return !piece.empty();
-    case PieceKind::deletions:
-      piece = std::exchange(deletions_, {});
-      return !piece.empty();
-    case PieceKind::snapshot_locks:
-      piece = std::exchange(snapshot_locks_, {});
-      return !piece.empty();
-    case PieceKind::schedule_locks:
-      piece = std::exchange(schedule_locks_, {});
-      return !piece.empty();
+    default:
+      break;
   }
-  return false;
+  if (std::vector<std::string>& stack = stacked_[kind]; !stack.empty()) {
+    piece = std::move(stack.back());
+    stack.pop_back();
+    return true;
+  }
+  piece = std::exchange(whole_[kind], {});
+  return !piece.empty();
 }
 
 bool FrozenState::next(PieceKind& kind, std::string& piece) {

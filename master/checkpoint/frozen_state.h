@@ -70,43 +70,26 @@ class FrozenState {
  public:
   explicit FrozenState(const MasterState& state);
 
-  std::uint64_t index() const { return index_; }
   // The next piece and its kind; false: there are no more.
   bool next(PieceKind& kind, std::string& piece);
 
  private:
   bool next_of(PieceKind kind, std::string& piece);
 
-  std::uint64_t index_;
+  void freeze_small_tables(const MasterState& state);
+  void freeze_servers(const MasterState& state);
+
   PieceKind at_ = PieceKind::head;
-  std::string cursor_statuses_, cursor_paths_;
-  std::string head_, servers_;
+  // Small tables are encoded at once. Those of one piece have none if it is empty.
+  std::map<PieceKind, std::string> whole_;
+  std::map<PieceKind, std::vector<std::string>> stacked_;  // the next piece is the last one
+  // Large tables are encoded page by page.
   InodeTable::Frozen inodes_;
-  EntryMap::Frozen entries_;
+  InodeTable::FrozenAttributes attributes_;
+  InodeTable::FrozenDetails details_;
   ChunkTable::Frozen chunks_;
   ClientSessions::Frozen sessions_;
-  EntryMap::Frozen trash_;
-  std::string policies_, snapshots_, directives_, cursors_, absent_, disks_, retention_, masters_, keys_, names_,
-      alerts_, pack_holds_;
-  std::vector<std::string> groups_;  // in any order
-  InodeTable::FrozenAttributes attributes_;
-  EntryMap::Frozen links_, unfinished_, packs_;
-  std::string schedules_;
-  std::vector<std::string> pending_copy_;
-  std::size_t next_of_copy_ = 0;
-  InodeTable::FrozenDetails details_;
-  EntryMap::Frozen xattrs_;
-  std::string expired_gaps_;
-  std::vector<std::string> mounts_;
-  std::size_t next_of_mounts_ = 0;
-  std::string losses_, confirmed_epoch_;
-  std::vector<std::string> directory_groups_;
-  std::size_t next_of_directory_groups_ = 0;
-  std::string expiry_, order_lead_, deletions_, snapshot_locks_, schedule_locks_, restored_;
-  std::vector<std::string> claims_;
-  EntryMap::Frozen undeletes_;
-  std::string cuts_;
-  std::vector<std::string> barred_files_;
+  EntryMap::Frozen entries_, trash_, links_, unfinished_, packs_, xattrs_, undeletes_;
 };
 
 // Puts a state together from such pieces, and checks everything: pieces are read from disks.

@@ -5,6 +5,7 @@
 #include "base/encoding/crc32c.h"
 #include "base/log.h"
 #include "base/runtime/chores.h"
+#include "base/scope_exit.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
 #include "master/consensus/machine_name.h"
@@ -52,11 +53,8 @@ Result<bus::MasterInfo> MastersService::find(const std::string& text) const {
 
 Task<> MastersService::change(std::vector<bus::MasterInfo> masters, OpHeader request) {
   if (changing_) co_await fail(Code::conflict, "another change of the group is in progress; retry later");
-  struct Changing {
-    bool& flag;
-    explicit Changing(bool& one) : flag(one) { flag = true; }
-    ~Changing() { flag = false; }
-  } changing(changing_);
+  changing_ = true;
+  const ScopeExit changed([this] { changing_ = false; });
   SetMastersOp op{std::move(masters)};
   co_await journal_.may_write(op);  // before the directory is marked
   if (group_.raft().alone()) {
@@ -218,8 +216,7 @@ Task<bus::TransferLead::Reply> MastersService::transfer(bus::TransferLead ask, b
   co_await group_.hand_over(successor);
   // On success, this master steps down during the sleep, which cancels the request. The new leader answers the retry.
   co_await endpoint_->executor().sleep(kTransferTime + group_.round());
-  co_await fail(Code::unavailable, "{} did not take over in time; nothing has changed", address);
-  co_return bus::TransferLead::Reply{};
+  co_return fail(Code::unavailable, "{} did not take over in time; nothing has changed", address);
 }
 
 }  // namespace gfs::master

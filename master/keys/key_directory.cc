@@ -4,6 +4,7 @@
 
 #include "base/encoding/hash64.h"
 #include "base/log.h"
+#include "base/map_lookup.h"
 #include "base/mutant.h"
 #include "base/runtime/chores.h"
 
@@ -88,10 +89,7 @@ void KeyDirectory::serve(bus::Endpoint& endpoint) {
   });
 }
 
-std::string KeyDirectory::name_of(ClientId client) const {
-  const auto found = clients_.find(client);
-  return found == clients_.end() ? std::string() : found->second;
-}
+std::string KeyDirectory::name_of(ClientId client) const { return find_or(clients_, client); }
 
 Task<> KeyDirectory::run() {
   while (true) {

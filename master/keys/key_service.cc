@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/scope_exit.h"
 #include "bus/security/roles.h"
 #include "master/keys/path_limit.h"
 
@@ -256,11 +257,7 @@ Task<bus::BeginKeys::Reply> KeyService::init(bus::BeginKeys, bus::Caller caller)
   };
   co_await none(state_.keys());
   if (std::exchange(beginning_, true)) co_await fail(Code::unavailable, "the first keys are being created");
-  struct Beginning {
-    bool& flag;
-    explicit Beginning(bool& one) : flag(one) {}
-    ~Beginning() { flag = false; }
-  } beginning(beginning_);
+  const ScopeExit begun([this] { beginning_ = false; });
   if (!settings_.make_admin) co_await fail(Code::refused, "this master keeps no keys");
   co_await journal_.may_write(ChangeKeysOp());  // check before any key file is written
   const bus::Address address = directory_.address();

@@ -1,8 +1,8 @@
 // ChunkPlacer: which servers get a new chunk, and which server joins an old one.
 //
 // A server gets a chunk if the master hears it, it has room, and no operator excluded it. Servers that come and go, are
-// slow, nearly full or had no room lately, are taken only where others are too few; the last ones get an old chunk only if its writer
-// needs them (server_space.h). How the servers spread over racks and disks decides planning/placement.h.
+// slow, nearly full or had no room lately, are taken only where others are too few; the last ones get an old chunk only
+// if its writer needs them (server_space.h). planning/placement.h decides how the servers spread over racks and disks.
 //
 // While repair waits for space, a server whose reserve is in use gets a new chunk only as one of its first two replicas,
 // or to reach the file's minimum. Otherwise a writer that replaces chunks of two replicas would use up the reserve.

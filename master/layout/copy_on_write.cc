@@ -68,8 +68,7 @@ Task<ChunkHandle> CopyOnWrite::own_chunk(InodeId file, std::uint32_t index) {
     }
     if (state_.chunks().at(file, index) == handle) co_await std::move(copied);
   }
-  co_await fail(Code::unavailable, "chunk {} of file {}: snapshots of it keep being created", index, file);
-  co_return ChunkHandle{};
+  co_return fail(Code::unavailable, "chunk {} of file {}: snapshots of it keep being created", index, file);
 }
 
 Task<> CopyOnWrite::move_out(std::vector<InodeId> files) {
@@ -273,8 +272,7 @@ Task<std::vector<ServerId>> CopyOnWrite::copy_on_members(Chunk chunk, bus::CopyC
   if (codes.contains(Code::conflict)) error.code = Code::conflict;  // the handle cannot be used there any more
   if (codes == std::set{Code::no_space} || all_read_only) error.code = *codes.begin();
   if (!error.why.empty()) error.message += ": " + error.why.front().server + ": " + error.why.front().reason;
-  co_await fail(std::move(error));
-  co_return members;
+  co_return fail(std::move(error));
 }
 
 Task<> CopyOnWrite::copy_on_member(std::shared_ptr<Copying> copying, std::size_t member) {

@@ -49,7 +49,6 @@ class FileFreezer {
 
     // From now on writers in the tree wait, and every chunk in it that is activated is frozen.
     void close();
-    bool closed() const { return closed_; }
     std::set<InodeId>& opened() { return opened_; }
 
    private:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/map_lookup.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 
@@ -76,15 +77,19 @@ bool MemberHealth::any_in_doubt(ChunkHandle handle, const Configuration& configu
   });
 }
 
-bus::Member MemberHealth::member(ServerId server) const {
+bus::Member member_of(const MasterState& state, ServerId server) {
   bus::Member member;
   member.server = server;
-  auto known = state_.servers().find(server);
-  if (known != state_.servers().end()) {
-    member.control = known->second.control;
-    member.data = known->second.data;
-    member.rack = known->second.rack;
+  if (const KnownServer* known = find_or_null(state.servers(), server)) {
+    member.control = known->control;
+    member.data = known->data;
+    member.rack = known->rack;
   }
+  return member;
+}
+
+bus::Member MemberHealth::member(ServerId server) const {
+  bus::Member member = member_of(state_, server);
   member.up = !servers_.overdue(server, now());
   return member;
 }

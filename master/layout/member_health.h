@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/runtime/executor.h"
+#include "base/scope_exit.h"
 #include "bus/messages/types.h"
 #include "master/layout/chunk_placer.h"
 #include "master/layout/planning/configuration_planner.h"
@@ -19,6 +20,9 @@
 #include "master/state/state.h"
 
 namespace gfs::master {
+
+// The server with the addresses that the log has for it.
+bus::Member member_of(const MasterState& state, ServerId server);
 
 class MemberHealth {
  public:
@@ -57,20 +61,11 @@ class MemberHealth {
   // The situation in which the chunk's impaired members go. Nothing: it has none, or too few others that are healthy.
   std::optional<Situation> without_impaired(ChunkHandle handle, const Chunk& chunk);
 
-  // While it lives, the chunk leaves that server as far as others can take its place.
-  class Leaving {
-   public:
-    Leaving(MemberHealth& health, ChunkHandle handle, ServerId server) : health_(health), handle_(handle) {
-      health_.leaving_[handle] = server;
-    }
-    ~Leaving() { health_.leaving_.erase(handle_); }
-    Leaving(const Leaving&) = delete;
-    Leaving& operator=(const Leaving&) = delete;
-
-   private:
-    MemberHealth& health_;
-    const ChunkHandle handle_;
-  };
+  // While the result lives, the chunk leaves that server as far as others can take its place.
+  auto mark_leaving(ChunkHandle handle, ServerId server) {
+    leaving_[handle] = server;
+    return ScopeExit([this, handle] { leaving_.erase(handle); });
+  }
 
   std::size_t size() const { return failures_.size() + in_doubt_.size(); }
   // Drops the records of chunks that no longer exist.
@@ -98,7 +93,7 @@ class MemberHealth {
   // State.
   std::map<std::pair<ChunkHandle, ServerId>, Failures> failures_;
   std::map<ChunkHandle, Instant> in_doubt_;  // since when only members in doubt are here
-  std::map<ChunkHandle, ServerId> leaving_;  // by `Leaving`
+  std::map<ChunkHandle, ServerId> leaving_;  // by mark_leaving()
   RecentChunks busy_{10s};
 };
 

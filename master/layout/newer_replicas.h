@@ -12,8 +12,8 @@ namespace gfs::master {
 
 bool is_newer_than_chosen(const MasterState& state, ChunkHandle handle, Version held);
 
-// Does nothing for any other replica, and is idempotent. cancelled: the copy may still be running, so try again. The arguments outlive
-// the task.
+// Does nothing for any other replica, and is idempotent. cancelled: the copy may still be running, so try again. The
+// arguments outlive the task.
 Task<> keep_newer_replica(const MasterState& state, const ServerTable& servers, bus::Endpoint& endpoint,
                           ServerId server, ChunkHandle handle);
 

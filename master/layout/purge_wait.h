@@ -45,8 +45,8 @@ class PurgeWait {
   const ChunkPlacer& placer_;
   Executor& executor_;
 
-  std::map<std::size_t, Instant>
-      shortages_;  // when a writer first met them, by the number of servers that a chunk needs
+  // When a writer first met each shortage, by the number of servers that a chunk needs.
+  std::map<std::size_t, Instant> shortages_;
   Instant waiting_until_{};
   RecentChunks refused_{10s};
 };

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 
 namespace gfs::master {
 
@@ -41,10 +42,7 @@ Result<> check_policy(const Policy& policy) {
   return {};
 }
 
-const Policy* DirectoryPolicies::find(InodeId directory) const {
-  auto found = policies_.find(directory);
-  return found == policies_.end() ? nullptr : &found->second;
-}
+const Policy* DirectoryPolicies::find(InodeId directory) const { return find_or_null(policies_, directory); }
 
 Result<> DirectoryPolicies::change(InodeId directory, const Policy& change) {
   Policy next;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/map_lookup.h"
 #include "master/namespace/path.h"
 
 namespace gfs::master {
@@ -187,10 +188,7 @@ Result<> Namespace::check_changeable(InodeId id) const {
   return fail(Code::refused, "{}: nothing in /{} can be changed: snapshots are read-only", name_of(id), kSnapshotsName);
 }
 
-Usage Namespace::usage(InodeId directory) const {
-  auto found = usage_.find(directory.value);
-  return found == usage_.end() ? Usage() : found->second;
-}
+Usage Namespace::usage(InodeId directory) const { return find_or(usage_, directory.value); }
 
 Usage Namespace::whole(InodeId id) const {
   id = resolve(id);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 
 namespace gfs::master {
 
@@ -14,10 +15,7 @@ Result<> check_rule(const Retention::Rule& rule) {
   return {};
 }
 
-const Retention::Rule* Retention::rule(InodeId inode) const {
-  auto found = rules_.find(inode);
-  return found == rules_.end() ? nullptr : &found->second;
-}
+const Retention::Rule* Retention::rule(InodeId inode) const { return find_or_null(rules_, inode); }
 
 Result<> Retention::set_rule(InodeId inode, Rule rule) {
   Result<> sense = check_rule(rule);

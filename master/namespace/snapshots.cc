@@ -1,13 +1,11 @@
 #include "master/namespace/snapshots.h"
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 
 namespace gfs::master {
 
-const Snapshots::Origin* Snapshots::find(InodeId head) const {
-  auto found = origins_.find(head);
-  return found == origins_.end() ? nullptr : &found->second;
-}
+const Snapshots::Origin* Snapshots::find(InodeId head) const { return find_or_null(origins_, head); }
 
 std::string Snapshots::freeze() const {
   std::string piece;

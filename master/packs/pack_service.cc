@@ -63,8 +63,7 @@ Task<bus::FinishPack::Reply> PackService::finish(bus::FinishPack ask, bus::Calle
     co_return bus::FinishPack::Reply{static_cast<std::uint32_t>(done.files),
                                      static_cast<std::uint16_t>(done.file_error), done.text};
   }
-  co_await fail(Code::unavailable, "the chunk of pack {} keeps changing", ask.inode);
-  co_return bus::FinishPack::Reply{};
+  co_return fail(Code::unavailable, "the chunk of pack {} keeps changing", ask.inode);
 }
 
 Result<> check_servers_copy_parts(const ServerTable& servers) {

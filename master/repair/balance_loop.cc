@@ -107,7 +107,7 @@ Task<std::uint64_t> BalanceLoop::move(BalancePlanner::Move move) {
   const std::uint64_t bytes = co_await copy(move);
   const Instant copied = now();
   co_await still_wanted(move);  // the copy may have taken minutes
-  const MemberHealth::Leaving leaving(layout_.health, move.handle, move.from);
+  const auto leaving = layout_.health.mark_leaving(move.handle, move.from);
   co_await layout_.activator.add_member(move.handle, move.to);
   for (int round = 0; round < kRounds; ++round) {
     if (round > 0) co_await endpoint_.executor().sleep(kNextRound);
@@ -120,8 +120,7 @@ Task<std::uint64_t> BalanceLoop::move(BalancePlanner::Move move) {
       co_return bytes;
     }
   }
-  co_await fail(Code::unavailable, "server {} has not taken the place of server {}", move.to, move.from);
-  co_return bytes;
+  co_return fail(Code::unavailable, "server {} has not taken the place of server {}", move.to, move.from);
 }
 
 bus::ShowBalance::Reply BalanceLoop::status(std::size_t limit) const {

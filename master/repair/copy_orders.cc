@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/scope_exit.h"
 #include "master/repair/space_census.h"
 
 namespace gfs::master {
@@ -37,23 +38,6 @@ class CopyOrders::Counted {
   CopyOrders& orders_;
   const ChunkHandle handle_;
   const Flow flow_;
-};
-
-// Holds space on the target while a copy runs.
-class CopyOrders::Promised {
- public:
-  Promised(ServerTable& servers, ServerId target, std::uint64_t bytes)
-      : servers_(servers), target_(target), bytes_(bytes) {
-    servers_.begin_copy(target_, bytes_);
-  }
-  ~Promised() { servers_.end_copy(target_, bytes_); }
-  Promised(const Promised&) = delete;
-  Promised& operator=(const Promised&) = delete;
-
- private:
-  ServerTable& servers_;
-  const ServerId target_;
-  const std::uint64_t bytes_;
 };
 
 CopyOrders::Limits CopyOrders::limits() const {
@@ -161,7 +145,9 @@ Task<std::uint64_t> CopyOrders::copy(ChunkHandle handle, ServerId source, Server
   const Instant begun = now();
   const std::uint64_t limit = rate();
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
-  const Promised space(servers_, target, chunk ? size_of_copy(state_, servers_, handle, *chunk) : 0);
+  const std::uint64_t promised = chunk ? size_of_copy(state_, servers_, handle, *chunk) : 0;
+  servers_.begin_copy(target, promised);  // holds space on the target while the copy runs
+  const ScopeExit release([&] { servers_.end_copy(target, promised); });
   std::uint64_t bytes = (co_await clone(handle, source, target)).copied;
   if (bytes > kCopiedLittle) bytes += (co_await clone(handle, source, target)).copied;
   if (limit == 0) co_return bytes;

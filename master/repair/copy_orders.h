@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "base/map_lookup.h"
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "master/layout/decision_log.h"
@@ -71,13 +72,9 @@ class CopyOrders {
  private:
   static constexpr Duration kSourceAvoided = 60s;
   class Counted;
-  class Promised;
   using Counts = std::map<ServerId, std::size_t>;
 
-  static std::size_t count(const Counts& counts, ServerId server) {
-    auto found = counts.find(server);
-    return found == counts.end() ? 0 : found->second;
-  }
+  static std::size_t count(const Counts& counts, ServerId server) { return find_or(counts, server); }
   Instant now() const { return endpoint_.executor().now(); }
   // The limit of one copy, in bytes a second; 0: none.
   std::uint64_t rate() const;

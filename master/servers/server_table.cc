@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/map_lookup.h"
 #include "base/mutant.h"
 
 namespace gfs::master {
@@ -82,10 +83,7 @@ void ServerTable::add(ServerId server, Instant now, bool left) {
   at->second.left = left;
 }
 
-const Server* ServerTable::find(ServerId server) const {
-  auto found = servers_.find(server);
-  return found == servers_.end() ? nullptr : &found->second;
-}
+const Server* ServerTable::find(ServerId server) const { return find_or_null(servers_, server); }
 
 Server* ServerTable::session(ServerId server, SessionId session) {
   auto found = servers_.find(server);

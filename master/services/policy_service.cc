@@ -108,8 +108,7 @@ Task<bus::FileInfo> PolicyService::set_replicas(bus::SetReplicas ask, bus::Calle
     done.info.path = std::move(ask.path);
     co_return std::move(done.info);
   }
-  co_await fail(Code::unavailable, "{}: other clients keep replacing this file", ask.path);
-  co_return bus::FileInfo{};
+  co_return fail(Code::unavailable, "{}: other clients keep replacing this file", ask.path);
 }
 
 Task<Decision> PolicyService::set_goals(SetReplicasOp op, std::uint32_t digest, bus::Caller caller) {

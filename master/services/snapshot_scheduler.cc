@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/map_lookup.h"
 #include "base/mutant.h"
 #include "base/runtime/chores.h"
 #include "base/units.h"
@@ -104,8 +105,7 @@ Task<bus::ListSnapshotSchedules::Reply> SnapshotScheduler::list(bus::ListSnapsho
 }
 
 const SnapshotSchedules::Schedule* SnapshotScheduler::find(const Key& key) const {
-  const auto found = state_.schedules().all().find(key);
-  return found == state_.schedules().all().end() ? nullptr : &found->second;
+  return find_or_null(state_.schedules().all(), key);
 }
 
 Task<> SnapshotScheduler::maintain(Key key) {

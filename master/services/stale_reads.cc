@@ -4,6 +4,7 @@
 
 #include "master/keys/path_limit.h"
 #include "master/layout/lost_uploads.h"
+#include "master/layout/member_health.h"
 #include "master/layout/min_length.h"
 #include "master/namespace/removal.h"
 #include "master/services/answers/name_answers.h"
@@ -16,57 +17,27 @@ namespace {
 
 constexpr std::uint32_t kPageMax = 256;
 
-bus::Member member(const MasterState& state, ServerId server) {
-  bus::Member member;
-  member.server = server;
-  if (auto known = state.servers().find(server); known != state.servers().end()) {
-    member.control = known->second.control;
-    member.data = known->second.data;
-    member.rack = known->second.rack;
-  }
-  return member;
-}
-
 }  // namespace
+
+template <class M>
+Task<typename M::Reply> StaleReads::answer_from_copy(M ask, bus::Caller) {
+  const MasterState* there = co_await source_();
+  co_return answer(*there, std::move(ask));
+}
 
 void StaleReads::serve(bus::Endpoint& endpoint) {
   endpoint_ = &endpoint;
-  endpoint.serve<&StaleReads::stat>(*this);
-  endpoint.serve<&StaleReads::exists>(*this);
-  endpoint.serve<&StaleReads::list>(*this);
-  endpoint.serve<&StaleReads::list_tree>(*this);
-  endpoint.serve<&StaleReads::list_usage>(*this);
+  endpoint.serve<&StaleReads::answer_from_copy<bus::Stat>>(*this);
+  endpoint.serve<&StaleReads::answer_from_copy<bus::Exists>>(*this);
+  endpoint.serve<&StaleReads::answer_from_copy<bus::List>>(*this);
+  endpoint.serve<&StaleReads::answer_from_copy<bus::ListTree>>(*this);
+  endpoint.serve<&StaleReads::answer_from_copy<bus::ListUsage>>(*this);
   endpoint.serve<&StaleReads::list_trash>(*this);
   endpoint.serve<&StaleReads::list_snapshots>(*this);
-  endpoint.serve<&StaleReads::compare_trees>(*this);
+  endpoint.serve<&StaleReads::answer_from_copy<bus::CompareTrees>>(*this);
   endpoint.serve<&StaleReads::locate_for_read>(*this);
   endpoint.serve<&StaleReads::list_chunks>(*this);
   endpoint.serve<&StaleReads::find_chunk>(*this);
-}
-
-Task<bus::FileInfo> StaleReads::stat(bus::Stat ask, bus::Caller) {
-  const MasterState* there = co_await source_();
-  co_return answer(*there, std::move(ask));
-}
-
-Task<bus::Exists::Reply> StaleReads::exists(bus::Exists ask, bus::Caller) {
-  const MasterState* there = co_await source_();
-  co_return answer(*there, ask);
-}
-
-Task<bus::List::Reply> StaleReads::list(bus::List ask, bus::Caller) {
-  const MasterState* there = co_await source_();
-  co_return answer(*there, std::move(ask));
-}
-
-Task<bus::ListTree::Reply> StaleReads::list_tree(bus::ListTree ask, bus::Caller) {
-  const MasterState* there = co_await source_();
-  co_return co_await answer(*there, ask);
-}
-
-Task<bus::ListUsage::Reply> StaleReads::list_usage(bus::ListUsage ask, bus::Caller) {
-  const MasterState* there = co_await source_();
-  co_return co_await answer(*there, ask);
 }
 
 Task<bus::ListTrash::Reply> StaleReads::list_trash(bus::ListTrash ask, bus::Caller) {
@@ -79,11 +50,6 @@ Task<bus::ListTrash::Reply> StaleReads::list_trash(bus::ListTrash ask, bus::Call
 Task<bus::ListSnapshots::Reply> StaleReads::list_snapshots(bus::ListSnapshots ask, bus::Caller caller) {
   const MasterState* there = co_await source_();
   co_return answer(*there, ask, caller);
-}
-
-Task<bus::CompareTrees::Reply> StaleReads::compare_trees(bus::CompareTrees ask, bus::Caller) {
-  const MasterState* there = co_await source_();
-  co_return co_await answer(*there, ask);
 }
 
 bus::ChunkLayout StaleReads::layout(const MasterState& state, ChunkHandle handle, const Chunk& chunk) {
@@ -103,7 +69,7 @@ bus::ChunkLayout StaleReads::layout(const MasterState& state, ChunkHandle handle
   // Joining members come last: they may have the chunk by now, but the log does not say so.
   for (bool joining : {false, true}) {
     for (ServerId server : configuration.members) {
-      if (configuration.joins(server) == joining) layout.members.push_back(member(state, server));
+      if (configuration.joins(server) == joining) layout.members.push_back(member_of(state, server));
     }
   }
   return layout;
@@ -150,7 +116,7 @@ bus::ListChunks::Chunk StaleReads::describe(const MasterState& state, InodeId fi
   shown.primary = configuration.primary;
   for (ServerId server : configuration.members) {
     const std::string held = configuration.joins(server) ? "stale" : "ok";
-    shown.members.push_back({server, member(state, server).control, held, Version{}, true});
+    shown.members.push_back({server, member_of(state, server).control, held, Version{}, true});
   }
   return shown;
 }

@@ -23,14 +23,11 @@ class StaleReads {
 
   void serve(bus::Endpoint& endpoint);
 
-  Task<bus::FileInfo> stat(bus::Stat ask, bus::Caller caller);
-  Task<bus::Exists::Reply> exists(bus::Exists ask, bus::Caller caller);
-  Task<bus::List::Reply> list(bus::List ask, bus::Caller caller);
-  Task<bus::ListTree::Reply> list_tree(bus::ListTree ask, bus::Caller caller);
-  Task<bus::ListUsage::Reply> list_usage(bus::ListUsage ask, bus::Caller caller);
+  // For the requests whose answer needs only the state (answers/).
+  template <class M>
+  Task<typename M::Reply> answer_from_copy(M ask, bus::Caller caller);
   Task<bus::ListTrash::Reply> list_trash(bus::ListTrash ask, bus::Caller caller);
   Task<bus::ListSnapshots::Reply> list_snapshots(bus::ListSnapshots ask, bus::Caller caller);
-  Task<bus::CompareTrees::Reply> compare_trees(bus::CompareTrees ask, bus::Caller caller);
   Task<bus::LocateForRead::Reply> locate_for_read(bus::LocateForRead ask, bus::Caller caller);
   Task<bus::ListChunks::Reply> list_chunks(bus::ListChunks ask, bus::Caller caller);
   Task<bus::FindChunk::Reply> find_chunk(bus::FindChunk ask, bus::Caller caller);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 
 namespace gfs::master {
 
@@ -32,8 +33,7 @@ Decision refusal(Code code, std::string text) { return refusal(Error{code, std::
 const ClientSessions::Record* ClientSessions::find(const RequestId& request) const {
   auto client = clients_.find(request.client);
   if (client == clients_.end()) return nullptr;
-  auto record = client->second->records.find(request.sequence);
-  return record == client->second->records.end() ? nullptr : &record->second;
+  return find_or_null(client->second->records, request.sequence);
 }
 
 bool ClientSessions::forgotten(const RequestId& request) const {

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 #include "master/namespace/path.h"
 
 namespace gfs::master {
@@ -28,10 +29,7 @@ bool in_scope(const Cursor& cursor, std::string_view directory) {
   return directory.empty() || is_in(directory, cursor.status.scope);
 }
 
-const Cursor* Cursors::find(std::string_view name) const {
-  auto found = cursors_.find(name);
-  return found == cursors_.end() ? nullptr : &found->second;
-}
+const Cursor* Cursors::find(std::string_view name) const { return find_or_null(cursors_, name); }
 
 Result<> Cursors::check(std::string_view name, bool advance) const {
   if (!is_name(name))

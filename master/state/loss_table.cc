@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 
 namespace gfs::master {
 
@@ -14,10 +15,7 @@ void LossTable::note(InodeId file, std::uint64_t index) {
   files_.erase(oldest);
 }
 
-std::uint64_t LossTable::last_of(InodeId file) const {
-  const auto found = files_.find(file);
-  return found == files_.end() ? dropped_ : found->second;
-}
+std::uint64_t LossTable::last_of(InodeId file) const { return find_or(files_, file, dropped_); }
 
 std::string LossTable::freeze() const {
   std::string piece;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/encoding/hash64.h"
+#include "base/map_lookup.h"
 #include "base/mutant.h"
 #include "master/expiry/state/write_order.h"
 #include "master/namespace/consistency.h"
@@ -136,10 +137,7 @@ std::optional<Decision> MasterState::repeated(const OpHeader& header) const {
   return std::nullopt;
 }
 
-Presence MasterState::presence(ServerId server) const {
-  auto found = tables_.absent.find(server);
-  return found == tables_.absent.end() ? Presence::heard : found->second;
-}
+Presence MasterState::presence(ServerId server) const { return find_or(tables_.absent, server, Presence::heard); }
 
 const SeenDisk* MasterState::seen_disk(ServerId server, DiskId disk) const {
   auto found = tables_.disks.find(server);

@@ -1,6 +1,7 @@
 #include "master/state/unfinished_cuts.h"
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 
 namespace gfs::master {
 
@@ -11,10 +12,7 @@ Result<> UnfinishedCuts::add(InodeId file, const Cut& cut) {
   return {};
 }
 
-const UnfinishedCuts::Cut* UnfinishedCuts::find(InodeId file) const {
-  const auto found = files_.find(file);
-  return found == files_.end() ? nullptr : &found->second;
-}
+const UnfinishedCuts::Cut* UnfinishedCuts::find(InodeId file) const { return find_or_null(files_, file); }
 
 std::string UnfinishedCuts::freeze() const {
   std::string piece;

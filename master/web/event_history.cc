@@ -4,6 +4,8 @@
 #include <array>
 #include <ranges>
 
+#include "base/map_lookup.h"
+
 namespace gfs::master {
 
 namespace {
@@ -83,8 +85,7 @@ void EventHistory::add(Event event) {
 
 std::string EventHistory::server_name(ServerId server, const MasterState& state) const {
   if (const auto known = state.servers().find(server); known != state.servers().end()) return shown_name(known->second);
-  const auto remembered = names_.find(server);
-  return remembered == names_.end() ? server.text() : remembered->second;
+  return find_or(names_, server, server.text());
 }
 
 }  // namespace gfs::master

@@ -1,5 +1,6 @@
 #include "master/web/page_history.h"
 
+#include "base/map_lookup.h"
 #include "bus/monitoring/status_json.h"
 
 namespace gfs::master {
@@ -32,10 +33,7 @@ std::string PageHistory::load_json(Instant now) const {
   return bus::json_line({{"v", 1}, {"step_ms", to_ms(kStep)}, {"points", std::move(points)}});
 }
 
-std::string PageHistory::page_of(MasterId master) const {
-  const auto found = pages_.find(master);
-  return found == pages_.end() ? std::string() : found->second;
-}
+std::string PageHistory::page_of(MasterId master) const { return find_or(pages_, master); }
 
 bus::CopyHistory PageHistory::request(bus::CopyHistory::Page own, Instant now) const {
   return {std::move(own), points_.empty() ? -1 : to_ms(now - points_.back().at)};

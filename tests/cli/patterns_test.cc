@@ -29,7 +29,7 @@ TEST(Patterns, Fit) {
   for (const Row& row : rows) EXPECT_EQ(fits(row.pattern, row.name), row.fits) << row.pattern << " " << row.name;
   EXPECT_TRUE(fits("*a*a*a*a*a*a*a*a*a*", std::string(3000, 'a')));
   EXPECT_FALSE(fits("*a*a*a*a*a*a*a*a*b", std::string(3000, 'a')));
-  EXPECT_TRUE(fits(escape_pattern("a*[~\\?"), "a*[~\\?"));
+  EXPECT_TRUE(fits(R"(a\*\[\~\\\?)", "a*[~\\?"));
   EXPECT_FALSE(is_pattern("a\\*b"));
   EXPECT_TRUE(is_pattern("a\\\\*b"));
   EXPECT_EQ(literal_start("a\\*b*c"), "a*b");

@@ -1,6 +1,5 @@
 #include "bus/zmq/keys/zap_door.h"
 
-#include <signal.h>
 #include <sodium.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/runtime/signals_blocked.h"
 #include "bus/security/refused_keys.h"
 #include "bus/zmq/zmq_context.h"
 
@@ -78,9 +78,7 @@ class Handler {
   }
 
   void run() {
-    sigset_t all;  // signals are for the program's own threads
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, nullptr);
+    const SignalsBlocked blocked;  // signals are for the program's own threads
     while (true) {
       try {
         std::vector<zmq::message_t> parts;

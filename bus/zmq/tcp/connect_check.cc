@@ -2,7 +2,6 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <cerrno>
 #include <utility>
@@ -16,10 +15,10 @@ void ConnectCheck::start(const Address& address, std::function<void(int)> done) 
   done_ = std::move(done);
   const int error = dial(address);
   if (error == EINPROGRESS) {
-    watch_ = loop_.watch(socket_, false, [this] {
+    watch_ = loop_.watch(socket_.get(), false, [this] {
       int late = 0;
       socklen_t size = sizeof late;
-      getsockopt(socket_, SOL_SOCKET, SO_ERROR, &late, &size);
+      getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &late, &size);
       finish(late);
     });
     return;
@@ -40,8 +39,8 @@ int ConnectCheck::dial(const Address& address) {
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* target = nullptr;
   if (getaddrinfo(host.c_str(), rest.substr(colon + 1).c_str(), &hints, &target) != 0) return EINVAL;
-  socket_ = ::socket(target->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  const int dialled = socket_ < 0 ? -1 : ::connect(socket_, target->ai_addr, target->ai_addrlen);
+  socket_.reset(::socket(target->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const int dialled = !socket_ ? -1 : ::connect(socket_.get(), target->ai_addr, target->ai_addrlen);
   const int error = dialled == 0 ? 0 : errno;
   freeaddrinfo(target);
   return error;
@@ -59,8 +58,7 @@ void ConnectCheck::stop() {
   timer_ = 0;
   if (watch_ != 0) loop_.unwatch(watch_);
   watch_ = 0;
-  if (socket_ >= 0) ::close(socket_);
-  socket_ = -1;
+  socket_.reset();
 }
 
 }  // namespace gfs::bus

@@ -7,6 +7,7 @@
 #include <functional>
 
 #include "base/runtime/event_loop.h"
+#include "base/runtime/unique_fd.h"
 #include "bus/bus.h"
 
 namespace gfs::bus {
@@ -29,7 +30,7 @@ class ConnectCheck {
 
   EventLoop& loop_;
   std::function<void(int)> done_;
-  int socket_ = -1;
+  UniqueFd socket_;
   EventLoop::WatchId watch_ = 0;
   TimerId timer_ = 0;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "base/scope_exit.h"
 #include "client_cli/cli/commands/meant_verb.h"
 #include "client_cli/cli/commands/monitoring/traced.h"
 #include "client_cli/cli/commands/operands.h"
@@ -28,17 +29,6 @@ std::vector<Option> with_common_options(const Command& command) {
   if (!has_h) options.back().letter = 'h';
   return options;
 }
-
-// --json after a verb holds for that command only.
-class JsonForOnce {
- public:
-  JsonForOnce(Output& out, bool json) : out_(out), before_(out.json()) { out_.set_json(before_ || json); }
-  ~JsonForOnce() { out_.set_json(before_); }
-
- private:
-  Output& out_;
-  const bool before_;
-};
 
 Result<> check_count(const Command& command, const Arguments& arguments) {
   const std::size_t count = arguments.count();
@@ -265,7 +255,9 @@ int execute(Session& session, const Words& words, const Words& patterns) {
   const Words rest(words.begin() + name_ends, words.end()), rest_patterns(patterns.begin() + name_ends, patterns.end());
   Result<Arguments> arguments = Arguments::parse(rest, with_common_options(command));
   if (!arguments) return session.report(command.name, arguments.error());
-  JsonForOnce json(session.out(), arguments->has("json"));
+  // --json after a verb holds for that command only.
+  const ScopeExit restore_format([&session, before = session.out().json()] { session.out().set_json(before); });
+  if (arguments->has("json")) session.out().set_json(true);
   warn_of_dropped_values(session, command, *arguments);
   Result<int> code = run_command(session, command, *arguments, rest_patterns);
   Result<> flushed = session.out().flush();

@@ -1,8 +1,8 @@
 #include "client_cli/cli/session/arguments.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/text.h"
 #include "base/units.h"
 
 namespace gfs::cli {
@@ -78,12 +78,9 @@ Result<std::uint64_t> Arguments::number(std::string_view option, std::uint64_t a
                                         std::uint64_t high) const {
   if (!has(option)) return absent;
   std::string text = value(option);
-  std::uint64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number < low || number > high) {
-    return fail(Code::invalid_argument, "--{} {}: must be a number from {} to {}", option, text, low, high);
-  }
-  return number;
+  if (const auto number = parse_integer<std::uint64_t>(text); number && *number >= low && *number <= high)
+    return *number;
+  return fail(Code::invalid_argument, "--{} {}: must be a number from {} to {}", option, text, low, high);
 }
 
 Result<std::uint64_t> Arguments::size(std::string_view option, std::uint64_t absent, std::uint64_t high) const {

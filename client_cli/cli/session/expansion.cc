@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "client_cli/cli/session/patterns.h"
 #include "client_cli/client/transfer/paths.h"
 
@@ -12,11 +13,7 @@ namespace {
 // "/a//b*/" -> "a", "b*"
 std::vector<std::string_view> components_of(std::string_view pattern) {
   std::vector<std::string_view> components;
-  while (!pattern.empty()) {
-    const std::size_t slash = pattern.find('/');
-    if (slash != 0) components.push_back(pattern.substr(0, slash));
-    pattern.remove_prefix(slash == std::string_view::npos ? pattern.size() : slash + 1);
-  }
+  std::ranges::remove_copy(split_at(pattern, '/'), std::back_inserter(components), std::string_view());
   return components;
 }
 

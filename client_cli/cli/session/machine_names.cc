@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/map_lookup.h"
 #include "client_cli/cli/output/output.h"
 
 namespace gfs::cli {
@@ -34,8 +35,7 @@ void MachineNames::add(const std::string& node, const std::string& name) {
 }
 
 std::string MachineNames::of(const std::string& address) const {
-  const auto found = names_.find(address);
-  return found == names_.end() ? without_scheme(address) : found->second;
+  return find_or(names_, address, without_scheme(address));
 }
 
 std::string MachineNames::in(std::string_view text) const {

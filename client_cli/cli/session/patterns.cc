@@ -126,15 +126,6 @@ std::string literal_start(std::string_view pattern) {
   return start;
 }
 
-std::string escape_pattern(std::string_view text) {
-  std::string escaped;
-  for (char c : text) {
-    if (std::string_view("*?[]\\~").find(c) != std::string_view::npos) escaped += '\\';
-    escaped += c;
-  }
-  return escaped;
-}
-
 std::string escape_parts_of(std::string_view path, std::string_view pattern, std::string_view special) {
   std::vector<bool> in_word(pattern.size()), in_fragment(pattern.size());
   for (std::size_t at = 0; at < path.size(); ++at) {

@@ -17,9 +17,6 @@ bool fits(std::string_view pattern, std::string_view name);
 // Returns the unescaped text before the first wildcard. Every matching name starts with it.
 std::string literal_start(std::string_view pattern);
 
-// Returns a pattern that matches only this text.
-std::string escape_pattern(std::string_view text);
-
 // Escapes those of the characters `special` in a pattern that a script may have copied from `path`.
 //
 // A script cuts a path at punctuation, so each word of the path is searched for, in any case of its letters. If no word

@@ -1,6 +1,6 @@
 #include "client_cli/cli/session/request_option.h"
 
-#include <charconv>
+#include "base/text.h"
 
 namespace gfs::cli {
 
@@ -15,12 +15,8 @@ Result<std::optional<RequestId>> given_request(const Arguments& arguments, std::
   std::string text = arguments.value("req");
   std::size_t colon = text.find(':');
   std::optional<ClientId> client = ClientId::parse(std::string_view(text).substr(0, colon));
-  std::uint64_t sequence = 0;
-  if (client && colon != std::string::npos) {
-    const char* end = text.data() + text.size();
-    auto [stopped, error] = std::from_chars(text.data() + colon + 1, end, sequence);
-    if (error != std::errc() || stopped != end) sequence = 0;
-  }
+  const std::uint64_t sequence =
+      colon == std::string::npos ? 0 : parse_integer<std::uint64_t>(text.substr(colon + 1)).value_or(0);
   if (!client || client->nil() || sequence == 0) {
     return fail(Code::invalid_argument, "--req {}: an id looks like 0f0e...-...:7, as errors and --show-req print it",
                 escape_for_terminal(text.substr(0, 100)));

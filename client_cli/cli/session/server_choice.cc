@@ -50,7 +50,17 @@ Result<bus::ServerInfo> choose_server(const std::string& named, const std::vecto
   return *chosen;
 }
 
-Result<ServerId> choose_servers(const std::string& named, const std::vector<bus::ServerInfo>& servers) {
+Result<Servers> list_servers(Session& session) {
+  return session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
+}
+
+Result<bus::ServerInfo> choose_server(Session& session, const std::string& named) {
+  Result<Servers> servers = list_servers(session);
+  if (!servers) return fail(std::move(servers));
+  return choose_server(named, *servers);
+}
+
+Result<ServerId> choose_servers(const std::string& named, const Servers& servers) {
   if (named.empty() || named == "all") return ServerId{};
   Result<bus::ServerInfo> chosen = choose_server(named, servers);
   if (!chosen) return fail(std::move(chosen));
@@ -59,8 +69,7 @@ Result<ServerId> choose_servers(const std::string& named, const std::vector<bus:
 
 ServerNames::ServerNames(Session& session) {
   if (!session.out().to_terminal() || session.out().json()) return;
-  using Servers = std::vector<bus::ServerInfo>;
-  const Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
+  const Result<Servers> servers = list_servers(session);
   if (servers) *this = ServerNames(session.out(), *servers);
 }
 

@@ -12,10 +12,16 @@
 
 namespace gfs::cli {
 
+using Servers = std::vector<bus::ServerInfo>;
+
+Result<Servers> list_servers(Session& session);
+
 // Errors: not_found; invalid_argument if the name fits several servers.
 Result<bus::ServerInfo> choose_server(const std::string& named, const std::vector<bus::ServerInfo>& servers);
 // The same, but "all" or an empty name gives the nil id.
-Result<ServerId> choose_servers(const std::string& named, const std::vector<bus::ServerInfo>& servers);
+Result<ServerId> choose_servers(const std::string& named, const Servers& servers);
+// Asks the master for the servers first.
+Result<bus::ServerInfo> choose_server(Session& session, const std::string& named);
 
 // Whether the server has stopped sending heartbeats.
 inline bool is_down(const bus::ServerInfo& server) {

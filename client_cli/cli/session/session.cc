@@ -1,14 +1,14 @@
 #include "client_cli/cli/session/session.h"
 
-#include <signal.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <vector>
 
 #include "base/home.h"
 #include "base/log_file.h"
+#include "base/runtime/signals_blocked.h"
 #include "base/secrets.h"
+#include "base/text.h"
 #include "base/units.h"
 #include "bus/address.h"
 #include "bus/security/key_file.h"
@@ -21,21 +21,6 @@
 namespace gfs::cli {
 
 namespace {
-
-// Threads started while this object lives never get these signals: only the program's first thread does.
-class InterruptsBlocked {
- public:
-  InterruptsBlocked() {
-    sigset_t set;
-    sigemptyset(&set);
-    for (int signal : {SIGINT, SIGTERM, SIGHUP, SIGALRM}) sigaddset(&set, signal);
-    pthread_sigmask(SIG_BLOCK, &set, &before_);
-  }
-  ~InterruptsBlocked() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-
- private:
-  sigset_t before_{};
-};
 
 constexpr std::size_t kPathMax = 4096;
 constexpr std::size_t kComponentMax = 255;
@@ -73,7 +58,7 @@ Result<> Session::connect() {
   if (blocking_) return {};
   Result<trace::Settings> traces = trace::settings_from_environment();
   if (!traces) return fail(std::move(traces));
-  InterruptsBlocked blocked;
+  const SignalsBlocked blocked({SIGINT, SIGTERM, SIGHUP, SIGALRM});  // only the program's first thread gets these
   bus::Address address = options_.master;
   if (!options_.local.empty()) {
     // The terminal is for answers. The program may change its directory later.
@@ -163,11 +148,7 @@ Result<std::string> Session::path(std::string_view text) const {
   if (relative && !in_shell_) return refuse("a path must begin with a slash");
   std::string whole = relative ? directory_ + "/" + std::string(text) : std::string(text);
   std::vector<std::string_view> parts;
-  std::string_view left = whole;
-  while (!left.empty()) {
-    std::size_t slash = left.find('/');
-    std::string_view part = left.substr(0, slash);
-    left.remove_prefix(slash == std::string_view::npos ? left.size() : slash + 1);
+  for (const std::string_view part : split_at(whole, '/')) {
     if (part.empty()) continue;
     bool dots = part == "." || part == "..";
     if (dots && !in_shell_) return refuse("a path must not have . or .. in it");

@@ -1,19 +1,16 @@
 #include "client_cli/cli/session/time_option.h"
 
-#include <charconv>
 #include <ctime>
 
+#include "base/text.h"
 #include "client_cli/cli/output/output.h"
 
 namespace gfs::cli {
 
 Result<std::int64_t> parse_time(std::string_view option, const std::string& text) {
-  std::int64_t seconds = 0;
+  const auto seconds = text.starts_with('@') ? parse_integer<std::int64_t>(text.substr(1)) : std::nullopt;
+  if (seconds && std::abs(*seconds / 1000) < INT64_MAX / 1'000'000) return *seconds;
   const char* end = text.data() + text.size();
-  if (text.starts_with('@')) {
-    const auto [stopped, error] = std::from_chars(text.data() + 1, end, seconds);
-    if (error == std::errc() && stopped == end && std::abs(seconds / 1000) < INT64_MAX / 1'000'000) return seconds;
-  }
   for (const char* format :
        {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"}) {
     tm parts{};

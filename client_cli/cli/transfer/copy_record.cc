@@ -5,12 +5,12 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <fstream>
 #include <utility>
 #include <vector>
 
 #include "base/encoding/hash64.h"
+#include "base/home.h"
 
 namespace gfs::cli {
 
@@ -30,10 +30,8 @@ std::string read_record(const fs::path& path) {
 }
 
 fs::path records_directory() {
-  const char* state = std::getenv("XDG_STATE_HOME");
-  if (state != nullptr && *state == '/') return fs::path(state) / "gfs/copies";
-  const char* home = std::getenv("HOME");
-  return home != nullptr && *home == '/' ? fs::path(home) / ".local/state/gfs/copies" : fs::path();
+  const std::string state = state_directory();
+  return state.empty() ? fs::path() : fs::path(state) / "gfs/copies";
 }
 
 void remove_oldest(const fs::path& directory) {

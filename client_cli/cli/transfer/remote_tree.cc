@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "client_cli/cli/transfer/walk.h"
 #include "client_cli/client/transfer/paths.h"
 
@@ -14,10 +15,7 @@ constexpr int kLinksMax = 40;  // the longest chain of links, as on Linux
 // Where a link in `directory` leads.
 std::string resolve(const std::string& directory, std::string_view target) {
   std::string path = target.starts_with('/') ? "/" : directory;
-  while (!target.empty()) {
-    const std::size_t slash = std::min(target.find('/'), target.size());
-    const std::string_view part = target.substr(0, slash);
-    target.remove_prefix(std::min(slash + 1, target.size()));
+  for (const std::string_view part : split_at(target, '/')) {
     if (part.empty() || part == ".") continue;
     path = part == ".." ? parent_of(path) : join(path, part);
   }

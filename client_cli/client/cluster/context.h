@@ -5,6 +5,7 @@
 #include <map>
 #include <tuple>
 
+#include "base/map_lookup.h"
 #include "base/random.h"
 #include "base/runtime/executor.h"
 #include "base/runtime/scoped_timer.h"
@@ -79,10 +80,7 @@ struct Context {
   // handshake.
   Duration network_time(const bus::Member& member);
 
-  bus::LockHolder lock_holder(InodeId file) const {
-    const auto found = lock_holders.find(file);
-    return found == lock_holders.end() ? bus::LockHolder() : found->second;
-  }
+  bus::LockHolder lock_holder(InodeId file) const { return find_or(lock_holders, file); }
 
   static constexpr std::size_t kLayoutsMax = 16384;  // about 1 KiB each with keys
 

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text.h"
 #include "base/time.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/types.h"
@@ -23,11 +24,7 @@ class MasterGroup {
 
   // `list`: addresses with commas between them.
   explicit MasterGroup(std::string_view list) {
-    while (!list.empty()) {
-      const std::size_t comma = std::min(list.find(','), list.size());
-      add(std::string(list.substr(0, comma)));
-      list.remove_prefix(std::min(comma + 1, list.size()));
-    }
+    for (const std::string_view address : split_at(list, ',')) add(std::string(address));
     if (all_.empty()) all_.emplace_back();
   }
 

@@ -7,7 +7,9 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/scoped_timer.h"
 #include "base/runtime/wait_list.h"
+#include "base/scope_exit.h"
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/client/snapshot.h"
 #include "client_cli/client/cluster/fragments.h"
@@ -281,20 +283,15 @@ Task<ReadResult> ChunkReader::read_from(bus::Member member, ChunkAt at, bus::Chu
   bus::ReadChunk ask{layout.handle, layout.readable(), offset, size, context_.master.on_shadow(),
                      layout.packed, layout.synced};
   bus::Peer to = bus::Peer::at(member.control);
-  struct Cancelled {
-    bus::Endpoint& endpoint;
-    const bus::Address& server;
-    bool ended = false;
-    ~Cancelled() {
-      if (!ended) endpoint.let_go(server);
-    }
-  };
-  Cancelled cancelled{context_.endpoint, member.control};
+  bool ended = false;
+  const ScopeExit if_cancelled([&] {
+    if (!ended) context_.endpoint.let_go(member.control);
+  });
   bus::CallOptions options = context_.one_try(deadline);
   options.ticket = layout.ticket;
   Result<bus::ReadChunk::Reply> reply =
       co_await context_.endpoint.call(std::move(to), std::move(ask), std::move(options)).outcome();
-  cancelled.ended = true;
+  ended = true;
   if (!reply) {
     if (at_fault(reply.error().code)) context_.replicas.failed(member.server, context_.executor.now());
     co_await fail(std::move(reply));

@@ -3,6 +3,7 @@
 
 #include "base/after_effects.h"
 #include "base/encoding/crc32c.h"
+#include "base/scope_exit.h"
 #include "bus/messages/client/inode.h"
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/client/io/pack_writer.h"
@@ -403,16 +404,12 @@ Task<OpenFile::Forced> OpenFile::force() {
 }
 
 Task<> OpenFile::save(std::uint64_t from, bool closing) {
-  struct Unless {  // it is reported, the next report has to say it
-    OpenFile& file;
-    std::uint64_t from;
-    ~Unless() {
-      file.written_from_ = std::min(file.written_from_, from);
-      --file.saves_;
-    }
-  };
   ++saves_;
-  Unless unreported{*this, from};
+  std::uint64_t unreported_from = from;  // unless it is reported, the next report has to say it
+  const ScopeExit end([&] {
+    written_from_ = std::min(written_from_, unreported_from);
+    --saves_;
+  });
   const Forced forced = co_await force();
   if (Result<> claimed = co_await claim_.check().outcome(); !claimed)
     co_await fail(after_effects(std::move(claimed).error(), kWritten));
@@ -429,7 +426,7 @@ Task<> OpenFile::save(std::uint64_t from, bool closing) {
         !saved && forced.size == 0 && saved.error().code == Code::not_found && unsynced_.losses() == 0;
     if (!saved && !needless && writes_ > 0) co_await fail(after_effects(std::move(saved).error(), kWritten));
     if (!needless) co_await std::move(saved);
-    unreported.from = bus::SetSize::kNowhere;
+    unreported_from = bus::SetSize::kNowhere;
   }
   reported(forced);
 }

@@ -225,8 +225,7 @@ Task<std::uint64_t> PackWriter::send(std::shared_ptr<Pack> pack, Bytes bytes) {
   if (added) co_return added->offset;
   if (added.error().code == Code::unreachable) pack->unreachable = primary.server;
   if (added.error().code == Code::unknown_kind) unsupported_until_ = context_.executor.now() + kUnsupportedTime;
-  co_await fail(std::move(added));
-  co_return 0;
+  co_return fail(std::move(added));
 }
 
 }  // namespace gfs::client

@@ -2,6 +2,7 @@
 
 #include "base/encoding/little_endian.h"
 #include "base/encoding/packing.h"
+#include "base/map_lookup.h"
 
 namespace gfs::master {
 
@@ -26,10 +27,7 @@ void RestorePoint::settle(const std::function<std::uint64_t(InodeId)>& size_of) 
   for (auto& [queue, range] : queues_) range.to = size_of(queue);
 }
 
-RestorePoint::Repeats RestorePoint::repeats(InodeId queue) const {
-  const auto found = queues_.find(queue);
-  return found == queues_.end() ? Repeats() : found->second;
-}
+RestorePoint::Repeats RestorePoint::repeats(InodeId queue) const { return find_or(queues_, queue); }
 
 void RestorePoint::note_chosen(ChunkHandle handle, Version held) {
   if (cut_.epoch != 0 && chosen_.size() < kChosenMax) chosen_[handle] = held;

@@ -112,8 +112,6 @@ class Raft {
   // Appends a membership change. Also fails with conflict if the previous change is not committed yet, or if more than
   // one voter would change.
   Result<std::uint64_t> propose(Members members);
-  // Removes the entries after `last`, which could not be written. Only a master without other members may do so.
-  void withdraw(std::uint64_t last);
   // Transfers the leadership as soon as `to` has caught up. Fails with invalid_argument unless it is another voter.
   Result<> hand_over(MasterId to, Instant now);
   void campaign(bool handed, Instant now);

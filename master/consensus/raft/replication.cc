@@ -68,11 +68,6 @@ Result<std::uint64_t> Raft::propose(Members members) {
   return index;
 }
 
-void Raft::withdraw(std::uint64_t last) {
-  CHECK(leads() && members().lone(self_) && progress_.empty() && !flight_, "entries that others may have stay");
-  if (last < log_.last()) cut(last);
-}
-
 Result<> Raft::hand_over(MasterId to, Instant now) {
   if (!leads()) return fail(Code::unavailable, "this master does not lead");
   const auto target = progress_.find(to);

@@ -1,6 +1,7 @@
 #include "master/expiry/state/expiry_rules.h"
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 
 namespace gfs::master {
 
@@ -13,10 +14,7 @@ Result<> check_expiry(const ExpiryRule& rule) {
   return {};
 }
 
-const ExpiryRule* ExpiryRules::find(InodeId directory) const {
-  const auto found = rules_.find(directory);
-  return found == rules_.end() ? nullptr : &found->second;
-}
+const ExpiryRule* ExpiryRules::find(InodeId directory) const { return find_or_null(rules_, directory); }
 
 ExpiryRule ExpiryRules::with_limits(InodeId directory, WallMs age, std::uint64_t bytes, WallMs now) const {
   const ExpiryRule* earlier = find(directory);

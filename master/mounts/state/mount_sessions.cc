@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/encoding/little_endian.h"
+#include "base/map_lookup.h"
 #include "base/mutant.h"
 
 namespace gfs::master {
@@ -90,10 +91,7 @@ const bus::FileLock* HeldLocks::conflict_with(const bus::FileLock& wanted) const
   return found == locks.end() ? nullptr : &*found;
 }
 
-const MountSession* MountSessions::find(std::uint64_t mount) const {
-  const auto found = sessions_.find(mount);
-  return found == sessions_.end() ? nullptr : &found->second;
-}
+const MountSession* MountSessions::find(std::uint64_t mount) const { return find_or_null(sessions_, mount); }
 
 Result<const MountSession*> MountSessions::find(std::uint64_t mount, std::string_view key) const {
   const MountSession* session = find(mount);

@@ -3,10 +3,10 @@
 #include <grp.h>
 #include <pwd.h>
 
-#include <charconv>
 #include <map>
 #include <optional>
 
+#include "base/text.h"
 #include "client_cli/cli/output/output.h"
 
 namespace gfs::cli {
@@ -19,11 +19,8 @@ namespace {
 constexpr std::int64_t kEverybody = 0777;
 
 std::optional<std::int64_t> number(std::string_view text, int base, std::int64_t high) {
-  std::int64_t value = 0;
-  const char* end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), end, value, base);
-  const bool good = error == std::errc() && stopped == end && text[0] != '-' && value <= high;
-  return good ? std::optional(value) : std::nullopt;
+  const auto value = parse_integer<std::int64_t>(text, base);
+  return value && text[0] != '-' && *value <= high ? value : std::nullopt;
 }
 
 // Returns the bits that the letters after +, - or = stand for, in all three permission classes.
@@ -111,13 +108,10 @@ Result<std::int64_t> id_of(std::string_view text, std::string_view what, Find fi
 Result<std::int64_t> changed_mode(std::string_view change, std::int64_t mode, bool directory) {
   if (const std::optional<std::int64_t> octal = number(change, 8, Attributes::kModeMax)) return *octal;
   std::optional<std::int64_t> now = mode;
-  for (std::string_view left = change; now;) {
-    const std::size_t comma = std::min(left.find(','), left.size());
-    now = changed_by(left.substr(0, comma), *now, directory);
-    if (comma == left.size()) break;
-    left.remove_prefix(comma + 1);
+  for (const std::string_view clause : split_at(change, ',')) {
+    if (now) now = changed_by(clause, *now, directory);
   }
-  if (now) return *now;
+  if (now && !change.empty()) return *now;
   return fail(Code::invalid_argument, "{} is not a mode: give octal digits as 0644, or changes as u+x,go-w",
               escape_for_terminal(change.substr(0, 100)));
 }

@@ -10,6 +10,7 @@
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/chunk_handle.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/cli/session/server_choice.h"
 #include "client_cli/client/transfer/local/local_files.h"
 
 namespace gfs::cli {
@@ -18,7 +19,6 @@ namespace {
 
 using Page = bus::ListOrphans::Reply;
 using Orphan = bus::ListOrphans::Orphan;
-using Servers = std::vector<bus::ServerInfo>;
 
 constexpr std::size_t kDropBatchSize = 64;  // orphans per DropOrphans request
 
@@ -52,7 +52,7 @@ Result<> list_server_orphans(Session& session, const bus::ServerInfo& server, Fo
 }
 
 Result<Found> find_all(Session& session) {
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
+  Result<Servers> servers = list_servers(session);
   if (!servers) return fail(std::move(servers));
   Found found;
   for (const bus::ServerInfo& server : *servers) {

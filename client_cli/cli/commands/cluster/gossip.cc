@@ -3,27 +3,13 @@
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/server_choice.h"
+#include "gossip/gossip_service.h"
 
 namespace gfs::cli {
 
 namespace {
 
 using Page = bus::ListMembers::Reply;
-using Servers = std::vector<bus::ServerInfo>;
-
-std::string_view name_of(bus::MemberStatus status) {
-  switch (status) {
-    case bus::MemberStatus::alive:
-      return "alive";
-    case bus::MemberStatus::suspect:
-      return "suspect";
-    case bus::MemberStatus::dead:
-      return "dead";
-    case bus::MemberStatus::left:
-      return "left";
-  }
-  return "unknown";
-}
 
 std::string_view name_of(bus::Verdict verdict) {
   switch (verdict) {
@@ -46,7 +32,7 @@ void show(Output& out, Table& table, const ServerNames& names, const bus::ListMe
   if (out.json()) {
     Json json{{"node", member.node.text()},
               {"role", role},
-              {"status", name_of(member.status)},
+              {"status", gossip::name_of(member.status)},
               {"incarnation", member.incarnation},
               {"timestamp", member.stamp},
               {"load", member.load},
@@ -73,7 +59,7 @@ void show(Output& out, Table& table, const ServerNames& names, const bus::ListMe
   auto size = [human](std::uint64_t bytes) { return human ? format_size(bytes) : std::to_string(bytes); };
   std::string fresh = std::to_string(row.fresh_ms);
   if (human) fresh = self ? "itself" : format_duration(std::chrono::milliseconds(row.fresh_ms)) + " ago";
-  table.add({names.in(member.node.text()), std::string(role), out.colored(color, name_of(member.status)),
+  table.add({names.in(member.node.text()), std::string(role), out.colored(color, gossip::name_of(member.status)),
              std::to_string(member.incarnation), fresh, std::to_string(member.load), size(member.used),
              size(member.free), std::string(name_of(member.verdict)), out.name(member.rack), out.name(member.address),
              out.name(member.program)});
@@ -81,9 +67,7 @@ void show(Output& out, Table& table, const ServerNames& names, const bus::ListMe
 
 Result<bus::Address> address_of(Session& session, const Arguments& arguments) {
   if (arguments.count() == 0) return bus::Address();
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
-  if (!servers) return fail(std::move(servers));
-  Result<bus::ServerInfo> server = choose_server(arguments[0], *servers);
+  Result<bus::ServerInfo> server = choose_server(session, arguments[0]);
   if (!server) return fail(std::move(server));
   return server->address;
 }

@@ -1,5 +1,5 @@
-#include <charconv>
 
+#include "base/text.h"
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/output/table.h"
@@ -61,9 +61,8 @@ Result<int> list_mounts(Session& session, const Arguments&) {
 
 Result<int> evict_mount(Session& session, const Arguments& arguments) {
   const std::string& text = arguments[0];
-  std::uint64_t mount = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), mount, 16);
-  if (error != std::errc() || end != text.data() + text.size() || mount == 0) {
+  const std::uint64_t mount = parse_integer<std::uint64_t>(text, 16).value_or(0);
+  if (mount == 0) {
     return fail(Code::invalid_argument, "{} is not the id of a mount; `gfs-cli mounts` shows the ids",
                 escape_for_terminal(text.substr(0, 100)));
   }

@@ -9,8 +9,6 @@ namespace gfs::cli {
 
 namespace {
 
-using Servers = std::vector<bus::ServerInfo>;
-
 void print_disks(Output& out, const bus::ServerInfo& server) {
   for (const bus::DiskInfo& one : server.disks) {
     std::string line = fmt::format("disk {}: {}, {} chunks", out.name(one.name), bus::state_of(one), one.chunks);
@@ -22,9 +20,7 @@ void print_disks(Output& out, const bus::ServerInfo& server) {
 }
 
 Result<int> run_server_info(Session& session, const Arguments& arguments) {
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
-  if (!servers) return fail(std::move(servers));
-  Result<bus::ServerInfo> server = choose_server(arguments[0], *servers);
+  Result<bus::ServerInfo> server = choose_server(session, arguments[0]);
   if (!server) return fail(std::move(server));
   using Reply = bus::Explain::Reply;
   bus::Explain ask{.server = server->server, .limit = 10};

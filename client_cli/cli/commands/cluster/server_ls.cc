@@ -10,8 +10,7 @@ namespace {
 
 Result<int> run_server_ls(Session& session, const Arguments& arguments) {
   Output& out = session.out();
-  auto ask = [](Filesystem& filesystem) { return filesystem.servers(); };
-  Result<std::vector<bus::ServerInfo>> servers = session.run<std::vector<bus::ServerInfo>>(ask);
+  Result<Servers> servers = list_servers(session);
   if (!servers) return fail(std::move(servers));
   bool human = out.to_terminal() && !arguments.has("bytes");
   const ServerNames names(out, *servers);

@@ -12,18 +12,10 @@ namespace gfs::cli {
 
 namespace {
 
-using Servers = std::vector<bus::ServerInfo>;
-
 constexpr Duration kMaintMax = 30 * 24h;
 
-Result<bus::ServerInfo> chosen(Session& session, const std::string& named) {
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
-  if (!servers) return fail(std::move(servers));
-  return choose_server(named, *servers);
-}
-
 Result<int> mark(Session& session, const Arguments& arguments, bus::MarkServer ask, Json json) {
-  Result<bus::ServerInfo> server = chosen(session, arguments[0]);
+  Result<bus::ServerInfo> server = choose_server(session, arguments[0]);
   if (!server) return fail(std::move(server));
   ask.server = server->server;
   auto work = [ask](Filesystem& filesystem) { return filesystem.mark_server(ask); };
@@ -51,7 +43,7 @@ Result<int> undrain(Session& session, const Arguments& arguments) {
 
 Result<int> maint(Session& session, const Arguments& arguments) {
   if (arguments.has("end")) {
-    Result<bus::ServerInfo> server = chosen(session, arguments[0]);
+    Result<bus::ServerInfo> server = choose_server(session, arguments[0]);
     if (!server) return fail(std::move(server));
     if (server->state == "drain")
       return fail(Code::conflict, "server {} is draining; `server undrain` cancels that", server->server);
@@ -65,7 +57,7 @@ Result<int> maint(Session& session, const Arguments& arguments) {
 }
 
 Result<int> replace(Session& session, const Arguments& arguments) {
-  Result<bus::ServerInfo> successor = chosen(session, arguments[1]);
+  Result<bus::ServerInfo> successor = choose_server(session, arguments[1]);
   if (!successor) return fail(std::move(successor));
   bus::MarkServer ask{.mark = bus::ServerMark::drain, .successor = successor->server};
   return mark(session, arguments, ask, {{"mark", "drain"}, {"successor", successor->server.text()}});
@@ -84,7 +76,7 @@ void hint_at_key(Session& session, ServerId server) {
 }
 
 Result<int> forget(Session& session, const Arguments& arguments) {
-  Result<bus::ServerInfo> server = chosen(session, arguments[0]);
+  Result<bus::ServerInfo> server = choose_server(session, arguments[0]);
   if (!server) return fail(std::move(server));
   auto work = [id = server->server, give_up = arguments.has("give-up")](Filesystem& filesystem) {
     return filesystem.forget_server(id, give_up);

@@ -6,7 +6,6 @@ namespace gfs::cli {
 
 namespace {
 
-using Servers = std::vector<bus::ServerInfo>;
 using Answer = bus::AskStop::Reply;
 
 void print_for_people(Output& out, const Answer& answer, const Servers& servers, const std::vector<ServerId>& asked) {
@@ -32,7 +31,7 @@ void print_for_people(Output& out, const Answer& answer, const Servers& servers,
 }
 
 Result<int> run_server_ok_to_stop(Session& session, const Arguments& arguments) {
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
+  Result<Servers> servers = list_servers(session);
   if (!servers) return fail(std::move(servers));
   std::vector<ServerId> asked;
   for (const std::string& named : arguments.rest()) {

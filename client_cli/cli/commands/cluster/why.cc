@@ -8,7 +8,6 @@ namespace gfs::cli {
 
 namespace {
 
-using Servers = std::vector<bus::ServerInfo>;
 using Repairs = bus::ListRepairs::Reply;
 
 // Sets `chosen` if the question is about a server.
@@ -27,9 +26,7 @@ Result<bus::Explain> question(Session& session, const Arguments& arguments, std:
   }
   if (about != "server")
     return fail(Code::invalid_argument, "why {}: must be chunk, server or not-replicating", escape_for_terminal(about));
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
-  if (!servers) return fail(std::move(servers));
-  Result<bus::ServerInfo> server = choose_server(arguments[1], *servers);
+  Result<bus::ServerInfo> server = choose_server(session, arguments[1]);
   if (!server) return fail(std::move(server));
   ask.server = server->server;
   chosen = std::move(*server);

@@ -1,5 +1,5 @@
-#include <charconv>
 
+#include "base/text.h"
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/files/lifetime_policy.h"
@@ -21,11 +21,8 @@ Result<std::int64_t> ack_of(const std::string& text) {
 }
 
 Result<std::int64_t> number_of(const std::string& text) {
-  std::int64_t number = 0;
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number < 0)
-    return fail(Code::invalid_argument, "{}: must be a number", escape_for_terminal(text.substr(0, 100)));
-  return number;
+  if (const auto number = parse_integer<std::int64_t>(text); number && *number >= 0) return *number;
+  return fail(Code::invalid_argument, "{}: must be a number", escape_for_terminal(text.substr(0, 100)));
 }
 
 Result<std::int64_t> bytes_of(const std::string& text) {

@@ -1,6 +1,6 @@
-#include <charconv>
 
 #include "base/after_effects.h"
+#include "base/text.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/each_path.h"
 #include "client_cli/cli/session/diagnosis.h"
@@ -32,10 +32,9 @@ Result<> set_all(Session& session, FileInfo root, std::uint32_t replicas, std::u
 }
 
 Result<int> run_setrep(Session& session, const Arguments& arguments) {
-  std::uint32_t replicas = 0;
   const std::string& text = arguments[0];
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), replicas);
-  if (error != std::errc() || end != text.data() + text.size() || replicas == 0 || replicas > 8) {
+  const std::uint32_t replicas = parse_integer<std::uint32_t>(text).value_or(0);
+  if (replicas == 0 || replicas > 8) {
     return fail(Code::invalid_argument, "{}: must be a number of replicas from 1 to 8",
                 escape_for_terminal(text.substr(0, 100)));
   }

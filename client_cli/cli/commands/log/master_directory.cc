@@ -8,19 +8,17 @@ namespace gfs::cli {
 
 namespace {
 
-// If an error names no server, names the directory as its source.
+// Runs `work` on the directory. If an error names no server, it gets the directory as its source.
 template <class T>
-Result<T> here(const std::string& directory, Result<T> result) {
-  if (!result && result.error().why.empty())
-    result.error().why.push_back({directory, std::string(name_of(result.error().code))});
-  return result;
-}
-
-Result<std::unique_ptr<PosixDisk>> open(const std::string& directory, EventLoop& loop) {
+Result<T> run_in(const std::string& directory, const std::function<Task<T>(Disk&)>& work) {
+  EventLoop loop;
   PosixDisk::Options options;
   options.create = false;
   options.workers = 1;
-  return PosixDisk::open(directory, loop, options);
+  Result<std::unique_ptr<PosixDisk>> disk = PosixDisk::open(directory, loop, options);
+  Result<T> result = disk ? loop.run(work(**disk)) : Result<T>(fail(std::move(disk)));
+  if (!result && result.error().why.empty()) result.error().why.push_back({directory, name_of(result.error().code)});
+  return result;
 }
 
 Task<master::LogCut> cut(Disk& disk, std::uint64_t at, bool checkpoints_too, bool sure) {
@@ -41,24 +39,16 @@ Task<master::LogCut> cut(Disk& disk, std::uint64_t at, bool checkpoints_too, boo
 }  // namespace
 
 Result<master::LogCut> cut_master_log(const std::string& directory, std::uint64_t at, bool checkpoints_too, bool sure) {
-  EventLoop loop;
-  Result<std::unique_ptr<PosixDisk>> disk = open(directory, loop);
-  if (!disk) return here<master::LogCut>(directory, fail(std::move(disk)));
-  return here(directory, loop.run(cut(**disk, at, checkpoints_too, sure)));
+  return run_in<master::LogCut>(directory, [&](Disk& disk) { return cut(disk, at, checkpoints_too, sure); });
 }
 
 Result<master::DirectoryView> view_master_directory(const std::string& directory, master::VisitRecord visit) {
-  EventLoop loop;
-  Result<std::unique_ptr<PosixDisk>> disk = open(directory, loop);
-  if (!disk) return here<master::DirectoryView>(directory, fail(std::move(disk)));
-  return here(directory, loop.run(master::view_directory(**disk, std::move(visit))));
+  return run_in<master::DirectoryView>(directory,
+                                       [&](Disk& disk) { return master::view_directory(disk, std::move(visit)); });
 }
 
 Result<DirectoryState> state_of_directory(const std::string& directory) {
-  EventLoop loop;
-  Result<std::unique_ptr<PosixDisk>> disk = open(directory, loop);
-  if (!disk) return here<DirectoryState>(directory, fail(std::move(disk)));
-  Result<master::MasterState> state = here(directory, loop.run(master::replay_directory(**disk)));
+  auto state = run_in<master::MasterState>(directory, [](Disk& disk) { return master::replay_directory(disk); });
   if (!state) return fail(std::move(state));
   const std::string text = state->dump();
   return DirectoryState{state->index(), hash64(text.data(), text.size()), state->names().files(),

@@ -22,9 +22,7 @@ Result<ClusterNode> named_node(Session& session, const std::string& name) {
     if (!address) return fail(std::move(address));
     return node_at("node", *address);
   }
-  auto servers = session.run<std::vector<bus::ServerInfo>>([](Filesystem& filesystem) { return filesystem.servers(); });
-  if (!servers) return fail(std::move(servers));
-  Result<bus::ServerInfo> server = choose_server(name, *servers);
+  Result<bus::ServerInfo> server = choose_server(session, name);
   if (!server) return fail(std::move(server));
   return node_of_server(*server);
 }

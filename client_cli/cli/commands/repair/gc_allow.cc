@@ -8,7 +8,6 @@ namespace gfs::cli {
 namespace {
 
 using Allowed = bus::AllowCollection::Reply;
-using Servers = std::vector<bus::ServerInfo>;
 
 constexpr std::uint64_t kUpToMax = 100'000'000;
 constexpr Duration kForMax = 7 * 24h;
@@ -27,7 +26,7 @@ Result<int> run_gc_allow(Session& session, const Arguments& arguments) {
     return fail(Code::invalid_argument, "--for: must be a time up to 7d, such as 1h");
   }
   ask.for_ms = static_cast<std::uint64_t>(to_ms(*time));
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
+  Result<Servers> servers = list_servers(session);
   if (!servers) return fail(std::move(servers));
   Result<ServerId> server = choose_servers(arguments.count() > 0 ? arguments[0] : "", *servers);
   if (!server) return fail(std::move(server));

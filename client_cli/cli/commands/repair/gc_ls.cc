@@ -9,13 +9,10 @@ namespace gfs::cli {
 namespace {
 
 using Page = bus::ListQuarantine::Reply;
-using Servers = std::vector<bus::ServerInfo>;
 
 Result<int> run_gc_ls(Session& session, const Arguments& arguments) {
   Output& out = session.out();
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
-  if (!servers) return fail(std::move(servers));
-  Result<bus::ServerInfo> server = choose_server(arguments[0], *servers);
+  Result<bus::ServerInfo> server = choose_server(session, arguments[0]);
   if (!server) return fail(std::move(server));
   const bool human = out.to_terminal();
   Table table({"HANDLE", ">VERSION", "WHY", ">BYTES", ">AGE", ">LEFT"});

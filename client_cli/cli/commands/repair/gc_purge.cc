@@ -8,7 +8,6 @@ namespace gfs::cli {
 namespace {
 
 using Purged = bus::PurgeQuarantine::Reply;
-using Servers = std::vector<bus::ServerInfo>;
 
 Result<int> run_gc_purge(Session& session, const Arguments& arguments) {
   if (!arguments.has("older-than")) {
@@ -17,7 +16,7 @@ Result<int> run_gc_purge(Session& session, const Arguments& arguments) {
   }
   Result<Duration> age = parse_duration(arguments.value("older-than"));
   if (!age || *age < Duration::zero()) return fail(Code::invalid_argument, "--older-than: must be a time, such as 1d");
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
+  Result<Servers> servers = list_servers(session);
   if (!servers) return fail(std::move(servers));
   Result<ServerId> server = choose_servers(arguments.count() > 0 ? arguments[0] : "", *servers);
   if (!server) return fail(std::move(server));

@@ -8,14 +8,11 @@ namespace gfs::cli {
 namespace {
 
 using Restored = bus::RestoreChunk::Reply;
-using Servers = std::vector<bus::ServerInfo>;
 
 Result<int> run_gc_restore(Session& session, const Arguments& arguments) {
   Result<ChunkHandle> handle = parse_handle(arguments[0]);
   if (!handle) return fail(std::move(handle));
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
-  if (!servers) return fail(std::move(servers));
-  Result<bus::ServerInfo> server = choose_server(arguments[1], *servers);
+  Result<bus::ServerInfo> server = choose_server(session, arguments[1]);
   if (!server) return fail(std::move(server));
   auto restore = [id = server->server, handle = *handle](Filesystem& filesystem) {
     return filesystem.restore_chunk(id, handle);

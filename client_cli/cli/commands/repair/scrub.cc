@@ -9,12 +9,11 @@ namespace gfs::cli {
 
 namespace {
 
-using Servers = std::vector<bus::ServerInfo>;
 using Status = bus::ScrubStatus::Reply;
 
 // The named server, or all.
 Result<Servers> chosen(Session& session, const Arguments& arguments) {
-  Result<Servers> servers = session.run<Servers>([](Filesystem& filesystem) { return filesystem.servers(); });
+  Result<Servers> servers = list_servers(session);
   if (!servers || arguments.count() == 0 || arguments[0] == "all") return servers;
   Result<bus::ServerInfo> one = choose_server(arguments[0], *servers);
   if (!one) return fail(std::move(one));

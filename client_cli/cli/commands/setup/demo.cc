@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/setup/services.h"
 #include "client_cli/cli/demo/demo_cluster.h"
 #include "client_cli/cli/session/exit_code.h"
 
@@ -12,12 +13,9 @@ namespace gfs::cli {
 
 namespace {
 
-std::string quoted_for_sh(const std::string& text) {
+std::string quoted_if_needed(const std::string& text) {
   const auto plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::string_view("/._-").contains(c); };
-  if (std::ranges::all_of(text, plain)) return text;
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
+  return std::ranges::all_of(text, plain) ? text : quoted_for_sh(text);
 }
 
 // Returns the assignments that another terminal needs besides the key, and makes the programs available to !PROGRAM.
@@ -26,13 +24,13 @@ std::string prepare_environment() {
   // In a source tree, scripts/run sets these for the Python package.
   const char *const library = std::getenv("GFS_LIBRARY"), *const modules = std::getenv("PYTHONPATH");
   if (library != nullptr && modules != nullptr)
-    assignments += fmt::format(" GFS_LIBRARY={} PYTHONPATH={}", quoted_for_sh(library), quoted_for_sh(modules));
+    assignments += fmt::format(" GFS_LIBRARY={} PYTHONPATH={}", quoted_if_needed(library), quoted_if_needed(modules));
   const std::string programs = std::filesystem::path(find_program("gfs-cli").value_or("")).parent_path();
   const char* const path = std::getenv("PATH");
   if (programs.empty() || path == nullptr || fmt::format(":{}:", path).contains(":" + programs + ":"))
     return assignments;
   ::setenv("PATH", fmt::format("{}:{}", programs, path).c_str(), 1);
-  return fmt::format("{} PATH={}:$PATH", assignments, quoted_for_sh(programs));
+  return fmt::format("{} PATH={}:$PATH", assignments, quoted_if_needed(programs));
 }
 
 std::string demo_advice(const Error& error) {
@@ -60,7 +58,7 @@ Result<int> run_demo(Session& session, const Arguments& arguments) {
                   "Web page:         {}\n"
                   "`demo stop pi1` turns a machine off, and `demo start pi1` turns it on.",
                   directory.empty() ? "Their data is removed when you quit." : "They stop when you quit.",
-                  quoted_for_sh(demo->key()), assignments, demo->page()));
+                  quoted_if_needed(demo->key()), assignments, demo->page()));
   session.use_demo(demo, demo->key());
   return kOk;
 }

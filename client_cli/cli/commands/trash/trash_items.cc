@@ -1,20 +1,17 @@
 #include "client_cli/cli/commands/trash/trash_items.h"
 
-#include <charconv>
 #include <map>
 #include <optional>
+
+#include "base/text.h"
 
 namespace gfs::cli {
 
 namespace {
 
 std::optional<InodeId> parse_item(std::string_view text) {
-  InodeId item;
-  if (!text.starts_with('@')) return std::nullopt;
-  text.remove_prefix(1);
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), item.value, 16);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return item;
+  const auto number = text.starts_with('@') ? parse_integer<std::uint64_t>(text.substr(1), 16) : std::nullopt;
+  return number ? std::optional(InodeId{*number}) : std::nullopt;
 }
 
 }  // namespace
