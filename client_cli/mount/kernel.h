@@ -25,6 +25,10 @@ class Kernel {
   virtual void invalidate_pages(NodeId node, std::uint64_t offset) = 0;
   // Drops the pages, and raises the size to at least `size`.
   virtual void raise_size(NodeId /*node*/, std::uint64_t /*size*/) {}
+  // If the queue for pages is waiting for another node, it does not begin with this one until resume_pages(). Returns
+  // whether that is so.
+  virtual bool pause_pages(NodeId /*node*/) { return false; }
+  virtual void resume_pages(NodeId /*node*/) {}
   // Makes the kernel look the name up again at its next use. What is mounted below it stays.
   virtual void expire_name(NodeId directory, const std::string& name) = 0;
   // Drops the name, so that the kernel can forget its inode.

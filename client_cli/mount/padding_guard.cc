@@ -190,7 +190,10 @@ Result<> PaddingGuard::check(Node& node, const ShortRead& read) {
     return {};
   }
   Quiet& quiet = usable && held(node.id) != nullptr ? found->second : begin_quiet(node.id);
-  if (!queued_.contains(node.id) && quiet.failed.size() < kFailedReadsMax) quiet.failed.push_back(read);
+  // A queued invalidation could overlap the retry. It is held back too if it waits behind a read of another file.
+  if (queued_.contains(node.id) && !is_growing(node.id)) quiet.paused = kernel_.pause_pages(node.id);
+  if ((!queued_.contains(node.id) || quiet.paused) && quiet.failed.size() < kFailedReadsMax)
+    quiet.failed.push_back(read);
   return fail(Code::stale_version, "another client has truncated the file; the kernel may repeat the read");
 }
 
@@ -251,6 +254,7 @@ void PaddingGuard::release(NodeId node) {
   const auto ended = quiet_.extract(node);
   if (!ended) return;
   const Quiet& quiet = ended.mapped();
+  if (quiet.paused) kernel_.resume_pages(node);
   if (quiet.attributes_held) kernel_.invalidate_attributes(node);
   if (quiet.pages_held) send_pages(node, *quiet.pages_held);
   changed_.tell();
@@ -260,7 +264,7 @@ void PaddingGuard::expire() {
   const Instant now = executor_.now();
   std::vector<NodeId> ended;
   for (const auto& [node, quiet] : quiet_) {
-    const bool due = quiet.held_until <= now && (quiet.attributes_held || quiet.pages_held);
+    const bool due = quiet.held_until <= now && (quiet.attributes_held || quiet.pages_held || quiet.paused);
     if (due || (quiet.lowered && quiet.lowered->until <= now)) ended.push_back(node);
   }
   for (const NodeId node : ended) release(node);

@@ -87,6 +87,7 @@ class PaddingGuard final : public Kernel {
     std::uint64_t size_shown = 0;       // the largest one
     std::optional<Reply> lowered = {};  // the bound
     bool for_lock = false;              // it does not delay pages_drained()
+    bool paused = false;                // in the kernel's queue
     bool attributes_held = false;
     std::optional<std::uint64_t> pages_held = {};  // from this offset
   };

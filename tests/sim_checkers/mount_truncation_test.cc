@@ -35,6 +35,19 @@ TEST_F(TruncatedElsewhere, AStuckReadOfAnotherFileFailsNoLaterReader) {
   EXPECT_EQ(*content, "fir");
 }
 
+TEST_F(TruncatedElsewhere, AStuckReadOfAnotherFileFailsNoOpenReader) {
+  const OpenFile busy = world.run(create("busy"), 60s).value();
+  ASSERT_TRUE(world.run(world.run(create("file"), 60s).value()->close(), 60s));
+  file = world.run(calls().open("file", Access::read), 60s).value();
+  TaskGroup reads;
+  reads.spawn(lock_pages(busy->inode(), 5s));
+  truncate("busy");
+  truncate("file");
+  const Result<std::string> content = world.run(file->read_all(), 1s);
+  ASSERT_TRUE(content) << content.error().text();
+  EXPECT_EQ(*content, "fir");
+}
+
 TEST_F(TruncatedElsewhere, AnAppendWhoseReplyWasLostSucceedsOnce) {
   file = world.run(create("log"), 60s).value();
   scene.network.set_message_faults([this](const std::string& from, const std::string& to, const bus::Frames&) {

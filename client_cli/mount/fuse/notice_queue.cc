@@ -122,6 +122,17 @@ void NoticeQueue::enqueue(Notice notice, std::uint64_t offset) {
   changed_.notify_one();
 }
 
+bool NoticeQueue::pause(NodeId node) {
+  const std::lock_guard lock(mutex_);
+  if (sending_ != 0 && sending_ != node) paused_.insert(node);
+  return paused_.contains(node);
+}
+
+void NoticeQueue::resume(NodeId node) {
+  const std::lock_guard lock(mutex_);
+  if (paused_.erase(node) > 0) changed_.notify_one();
+}
+
 void NoticeQueue::on_progress() {
   std::vector<Promise<void>> ready;
   {
@@ -137,14 +148,17 @@ void NoticeQueue::work(fuse_session* session) {
   isolate_descriptors(fuse_session_fd(session), progress_);
   std::unique_lock lock(mutex_);
   while (true) {
-    changed_.wait(lock, [this] { return stopping_ || !order_.empty(); });
+    changed_.wait(lock,
+                  [this] { return stopping_ || (!order_.empty() && !paused_.contains(order_.front()->first.node)); });
     if (order_.empty()) return;
     const Notices::node_type next = notices_.extract(order_.front());
     order_.pop_front();
     if (!stopping_) {
+      sending_ = next.key().node;
       lock.unlock();
       send(session, next.key(), next.mapped());
       lock.lock();
+      sending_ = 0;
     }
     if (++done_ == awaited_) ::eventfd_write(progress_, 1);
   }

@@ -11,6 +11,7 @@
 #include <deque>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 #include <thread>
 
@@ -42,6 +43,9 @@ class NoticeQueue {
   void enqueue(Notice notice, std::uint64_t offset = 0);
   // Becomes ready when everything that was queued before has been sent.
   Future<void> drained();
+  // As Kernel::pause_pages() and resume_pages().
+  bool pause(NodeId node);
+  void resume(NodeId node);
 
  private:
   using Notices = std::map<Notice, std::uint64_t>;  // with the offset of the first page
@@ -66,6 +70,8 @@ class NoticeQueue {
   std::deque<Notices::iterator> order_;
   std::uint64_t queued_ = 0, done_ = 0;
   std::uint64_t awaited_ = kNobodyWaits;  // the thread reports when `done_` reaches it
+  NodeId sending_ = 0;
+  std::set<NodeId> paused_;
   bool stopping_ = false;
 };
 

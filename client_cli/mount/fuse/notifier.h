@@ -21,6 +21,8 @@ class Notifier final : public Kernel {
   void invalidate_attributes(NodeId node) override;
   void invalidate_pages(NodeId node, std::uint64_t offset) override;
   void raise_size(NodeId node, std::uint64_t size) override;
+  bool pause_pages(NodeId node) override { return pages_.pause(node); }
+  void resume_pages(NodeId node) override { pages_.resume(node); }
   void expire_name(NodeId directory, const std::string& name) override;
   void drop_name(NodeId directory, const std::string& name) override;
   Future<void> names_drained() override { return names_.drained(); }

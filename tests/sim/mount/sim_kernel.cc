@@ -35,6 +35,16 @@ void SimKernel::raise_size(mount::NodeId node, std::uint64_t size) {
   enqueue(page_notices_, {.kind = Notice::Kind::pages, .node = node, .size = size});
 }
 
+bool SimKernel::pause_pages(mount::NodeId node) {
+  if (dropping_ != 0 && dropping_ != node) paused_.insert(node);
+  return paused_.contains(node);
+}
+
+void SimKernel::resume_pages(mount::NodeId node) {
+  paused_.erase(node);
+  resumed_.tell();
+}
+
 void SimKernel::expire_name(mount::NodeId directory, const std::string& name) {
   enqueue(name_notices_, {.kind = Notice::Kind::expire, .node = directory, .name = name});
 }
@@ -128,8 +138,11 @@ Task<> SimKernel::deliver(const Notice& notice) {
   const InodeRef inode = find(notice.node);
   if (!inode) co_return;
   if (notice.kind == Notice::Kind::pages) {
+    while (paused_.contains(notice.node)) co_await resumed_.wait();
     invalidate_attributes(notice.node);
+    dropping_ = notice.node;
     const Semaphore::Held idle = co_await inode->page_lock.take(kExclusive);
+    dropping_ = 0;
     inode->drop_pages(notice.offset);
     if (notice.size > inode->status.size) set_size(*inode, notice.size);
     co_return;

@@ -60,6 +60,8 @@ class SimKernel final : public mount::Kernel {
   void invalidate_attributes(mount::NodeId node) override;
   void invalidate_pages(mount::NodeId node, std::uint64_t offset) override;
   void raise_size(mount::NodeId node, std::uint64_t size) override;
+  bool pause_pages(mount::NodeId node) override;
+  void resume_pages(mount::NodeId node) override;
   void expire_name(mount::NodeId directory, const std::string& name) override;
   void drop_name(mount::NodeId directory, const std::string& name) override;
   Future<void> names_drained() override { return drained(name_notices_); }
@@ -99,6 +101,9 @@ class SimKernel final : public mount::Kernel {
   std::uint64_t version_ = 0;
   std::map<mount::NodeId, InodeRef> inodes_;
   std::deque<Notice> name_notices_, page_notices_;  // the first one of each is being delivered
+  mount::NodeId dropping_ = 0;                      // the node whose pages are being dropped
+  std::set<mount::NodeId> paused_;
+  WaitList<> resumed_;
   TaskGroup tasks_;
 };
 
