@@ -75,5 +75,32 @@ TEST_F(OvertakenWrites, AreAwaitedAtTheEndOfAChunkUntilTheFileIsClosed) {
   EXPECT_EQ(take(late), "z");
 }
 
+// With `--ack primary`, a secondary may return old bytes, but no zeros in place of new ones.
+struct LaggingSecondary : ClusterTest {
+  Task<> heal_after(Duration time) {
+    co_await world.sleep(time);
+    network.set_message_faults({});
+  }
+};
+
+TEST_F(LaggingSecondary, GivesNoZerosWhereTheFileHasGrown) {
+  start(3);
+  ASSERT_TRUE(
+      world.run(filesystem->set_directory_policy("/", {.ack = std::to_underlying(bus::AckMode::primary)}), 60s));
+  for (int i = 0; i < 6; ++i) {  // each file is read from another member
+    const std::string path = fmt::format("/{}", i);
+    ASSERT_TRUE(put(path, "old"));
+    const auto file = world.run(filesystem->open(path, client::Filesystem::Open::write), 60s).value();
+    network.set_message_faults([](const std::string& from, const std::string& to, const bus::Frames&) {
+      return bus::SimNetwork::Odds{.loss = from.starts_with("cs") && to.starts_with("cs") ? 1.0 : 0.0};
+    });
+    TaskGroup healing;
+    healing.spawn(heal_after(500ms));
+    ASSERT_TRUE(world.run(file->write(3, Bytes::of(std::string("new"))), 400ms));
+    EXPECT_EQ(get(path).value(), "oldnew");
+    ASSERT_TRUE(world.run(file->close(), 60s));
+  }
+}
+
 }  // namespace
 }  // namespace gfs::sim

@@ -37,9 +37,17 @@ Task<ReadResult> ChunkReader::read_filled(ChunkAt at, std::uint64_t offset, std:
     if (before && !truncating && !got.in_doubt && now.handle == got.handle && now.truncation == before->truncation &&
         now.loss_stamp == before->loss_stamp) {
       if (is_gap) co_return got;
-      fill(covered);
-      got.kind = ReadResult::Kind::hole;
-      co_return got;
+      // With --ack primary, a secondary may not have the bytes yet. The primary is asked for the length first.
+      const bus::ChunkLayout layout = co_await locate(at, deadline);
+      Attempts attempts("length of " + at.text());
+      const Result<End> stored = co_await length_of(at, layout, context_.master.on_shadow(),
+                                                    context_.settings.call_deadline, attempts, deadline)
+                                     .outcome();
+      if (!stored || stored->size <= offset + got.bytes.size()) {
+        fill(covered);
+        got.kind = ReadResult::Kind::hole;
+        co_return got;
+      }
     }
     if (before) {
       const Duration pause = backoff.next(context_.random);
