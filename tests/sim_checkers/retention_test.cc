@@ -4,6 +4,7 @@
 #include "client_cli/client/group_consumer.h"
 #include "client_cli/client/record_format.h"
 #include "client_cli/client/record_reader.h"
+#include "client_cli/client/whole/version_reader.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
@@ -64,6 +65,18 @@ struct Retaining : ClusterTest {
   std::shared_ptr<Appender> log;
   int made = 0;
 };
+
+TEST_F(Retaining, ExpiredBytesFailADownloadAndAreAHoleForTheNext) {
+  start(3);
+  ASSERT_TRUE(world.run(append(300), 120s));
+  ASSERT_TRUE(world.run(log->sync(), 60s));
+  client::VersionReader download(*filesystem, "/log");
+  ASSERT_TRUE(world.run(download.open({.path = "/log"}), 60s));
+  const std::uint64_t begin = let_go(kChunk);
+  EXPECT_EQ(world.run(download.read(0, 10), 60s).error().code, Code::not_kept);
+  ASSERT_TRUE(world.run(download.open({.path = "/log"}), 60s));
+  EXPECT_EQ(download.found().record.holes, begin - download.found().expired_gaps) << "cp and tar look at st_blocks";
+}
 
 TEST_F(Retaining, LateReadersGoOnWhereTheFileBegins) {
   start(3);

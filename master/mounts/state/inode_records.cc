@@ -36,7 +36,8 @@ std::uint64_t size_without_gaps(const MasterState& state, InodeId file) {
 
 std::uint64_t size_of_holes(const MasterState& state, InodeId file) {
   const Inode& inode = *state.names().inode(file);
-  if (!inode.is_regular() || inode.appends) return 0;
+  if (!inode.is_regular()) return 0;
+  if (inode.appends) return state.names().retention().begin(file) - state.names().retention().expired_gaps(file);
   const std::uint64_t size = inode.size;
   if (size <= state.chunk_size()) return inode.chunks == 0 ? size : 0;
   std::uint64_t holes = size;
