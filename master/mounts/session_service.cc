@@ -168,8 +168,11 @@ Task<> SessionService::maintain() {
   leases_.forget_ended();
   RenewMountsOp renew;
   std::vector<std::uint64_t> revoked, abandoned;
+  std::set<std::uint64_t> silent, newly_silent;
   bool due = false;
   for (const auto& [mount, session] : state_.mounts().all()) {
+    if (leases_.expired(mount)) silent.insert(mount);
+    if (leases_.expired(mount) && !silent_.contains(mount)) newly_silent.insert(mount);
     const WallMs unlogged = journal_.now() - session.noted;
     const bool used = leases_.heard(mount) && leases_.silence(mount) < kRenewInLogEvery;
     if (used) renew.mounts.push_back(mount);
@@ -178,8 +181,19 @@ Task<> SessionService::maintain() {
     if (!used && unlogged > to_ms(kSilenceMax + kRenewInLogEvery) && leases_.expired(mount)) abandoned.push_back(mount);
   }
   for (const std::uint64_t mount : revoked) fence_.start(mount);
+  silent_ = std::move(silent);
+  if (!newly_silent.empty()) co_await announce_overwrites(std::move(newly_silent));
   if (due) (void)co_await journal_.commit(std::move(renew));
   if (!abandoned.empty() && leases_.expired(abandoned.front())) co_await fence_.evict(abandoned.front());
+}
+
+Task<> SessionService::announce_overwrites(std::set<std::uint64_t> mounts) {
+  for (const auto& [file, writer] : state_.claims().overwriting()) {
+    const Inode* inode = state_.names().inode(file);
+    if (!mounts.contains(writer) || inode == nullptr || inode->size == 0) continue;
+    const SetSizeOp op{.inode = file, .changed = true, .evidence = WriteEvidence::primary_report(inode->ctime_ns)};
+    (void)co_await journal_.commit(op).outcome();
+  }
 }
 
 std::vector<bus::InodeRecord> SessionService::records_of(const std::vector<bus::MountStep>& steps,

@@ -3,6 +3,8 @@
 // Owned by Mounts; lives on its loop.
 #pragma once
 
+#include <set>
+
 #include "base/monitoring/sheet.h"
 #include "bus/endpoint.h"
 #include "master/mounts/lock_fence.h"
@@ -38,6 +40,9 @@ class SessionService {
   // key, only its sessions are considered.
   Task<> make_room(std::string key);
   Task<> maintain();
+  // Announces a change of the files that these mounts may have overwritten, because they may never report it. Their
+  // claims stay, in case they are only cut off.
+  Task<> announce_overwrites(std::set<std::uint64_t> mounts);
   std::vector<bus::InodeRecord> records_of(const std::vector<bus::MountStep>& steps, const StepResults& results,
                                            std::string_view limit) const;
 
@@ -49,6 +54,7 @@ class SessionService {
   LockFence& fence_;
   Executor& executor_;
   const PackService::Defaults defaults_;
+  std::set<std::uint64_t> silent_;  // the sessions whose overwrites have been announced since their leases expired
 };
 
 }  // namespace gfs::master

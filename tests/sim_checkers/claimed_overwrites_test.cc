@@ -25,6 +25,10 @@ struct ClaimedOverwrites : MountFixture {
     if (!file) file = world.run(calls().open("f", Access::write), 60s).value();
     ASSERT_TRUE(world.run(file->write(0, "new"), 60s));
   }
+  static Task<> crash(std::optional<MountProcess>* mount) {
+    mount->reset();
+    co_return;
+  }
   std::int64_t mtime() { return world.run(scene.client().stat(path), 60s).value().mtime_ms; }
   bool lapse_changes_mtime() {
     world.run_for(30s);  // the primary reports the write
@@ -78,6 +82,21 @@ TEST_F(ClaimedOverwrites, AnEvictedMountClaimsItsFileAgain) {
   world.run_for(5s);
   overwrite_in_mount();
   EXPECT_TRUE(lapse_changes_mtime());
+}
+
+TEST_F(ClaimedOverwrites, AnOpenReaderSeesTheOverwriteOfADeadMount) {
+  file = world.run(calls().open("f", Access::read), 60s).value();
+  std::optional<MountProcess> writer(std::in_place, scene, 1, 2);
+  world.run_for(5s);
+  OpenFile& written = writer->kept_open["f"] = world.run(writer->calls.open("f", Access::write), 60s).value();
+  ASSERT_EQ(world.run(file->read(0, 3), 60s).value(), "ooo");
+  ASSERT_TRUE(world.run(written->write(0, "new"), 60s));
+  world.run_for(3s);
+  ASSERT_TRUE(world.run(crash(&writer), 60s));
+  for (int i = 0; i < 3; ++i) scene.cluster.kill_chunkserver(i);
+  for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
+  world.run_for(40s);
+  EXPECT_EQ(world.run(file->read(0, 3), 60s).value(), "new");
 }
 
 TEST_F(ClaimedOverwrites, AScanFindsAChangeWithTheOldSizeAndMtime) {

@@ -9,6 +9,7 @@ namespace {
 
 const std::string kOverwrittenPath = "overwritten";
 constexpr std::size_t kOverwrittenSize = 200 << 10;
+constexpr Duration kSilenceNoticed = 36s;  // an idle poll and a lease
 
 Task<> append_by_client(Scene& scene, std::size_t size) {
   const std::shared_ptr<client::File> file =
@@ -65,6 +66,8 @@ Task<> check_dead_writer(Scene& scene, Mounts& mounts, MountFaults& faults) {
   if (random.chance(0.8)) {
     co_await faults.evict_dead();
   } else {
+    co_await scene.world.sleep(kSilenceNoticed + events_arrive);
+    co_await expect_stored(scene, "an open descriptor before the claim's end", co_await reader.read_all());
     co_await scene.world.sleep(std::chrono::milliseconds(bus::ClaimFile::kLastsMs));
   }
   co_await scene.world.sleep(events_arrive);
