@@ -100,7 +100,7 @@ std::uint64_t ExpiryQueue::exempt_bytes() const {
 bool ExpiryQueue::must_stay(const std::vector<InodeId>& family, WallMs now) const {
   return std::ranges::any_of(family, [&](InodeId name) {
     const InodeId file = state_.names().resolve(name);
-    return open_.contains(file) || is_in_use(state_, file, now) || has_running_job(state_, name, now);
+    return is_held_(file) || is_in_use(state_, file, now) || has_running_job(state_, name, now);
   });
 }
 

@@ -7,18 +7,18 @@
 // A database and its companions count as their newest file.
 //
 // A file that exceeds the size limit by itself could never stay, so it goes first and displaces no others. A due file
-// that is open goes when it is closed, and no younger file goes in its place.
+// that is open or unreachable goes later, and no younger file goes in its place.
 //
 // Pure. Owned by ExpiryService.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "master/expiry/file_facts.h"
-#include "master/expiry/open_inodes.h"
 #include "master/expiry/state/expiry_ops.h"
 #include "master/expiry/tree_holes.h"
 #include "master/state/state.h"
@@ -29,10 +29,12 @@ class ExpiryQueue {
  public:
   static constexpr std::size_t kFilesPerOp = 256;
 
+  // Whether a file must stay for a reason that the state does not show.
+  using IsHeld = std::function<bool(InodeId)>;
   // `now`: the master's time at the start of the scan.
-  ExpiryQueue(const MasterState& state, const OpenInodes& open, InodeId holder, std::size_t capacity, WallMs now)
+  ExpiryQueue(const MasterState& state, IsHeld is_held, InodeId holder, std::size_t capacity, WallMs now)
       : state_(state),
-        open_(open),
+        is_held_(std::move(is_held)),
         holder_(holder),
         by_age_{&FileTimes::ages_from, capacity, {now, InodeId{UINT64_MAX}}},
         by_size_{&FileTimes::order, capacity, {state.order_at(now), InodeId{UINT64_MAX}}} {}
@@ -71,7 +73,7 @@ class ExpiryQueue {
   std::uint64_t plan_oversized(const ExpiryRule& rule, WallMs now, ExpireFilesOp& op);
 
   const MasterState& state_;
-  const OpenInodes& open_;
+  IsHeld is_held_;
   const InodeId holder_;
   Lane by_age_, by_size_;
   TreeHoles holes_{state_, holder_};

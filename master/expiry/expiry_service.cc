@@ -22,8 +22,6 @@ constexpr Duration kExpiryRound = 2s;
 constexpr Duration kExemptTrusted = 1h;  // then new entries of gfs are looked for before more files go
 // Within this time, all mounts report their open files to a new leader.
 constexpr Duration kOpenFilesKnown = std::chrono::milliseconds(bus::MountLook::kOpenMs / 2);
-// Otherwise the files of a dead chunkserver would use up a quota forever.
-constexpr Duration kUnreachableKept = 30s, kUnreachableRemembered = 5min;
 constexpr int kPausePerScan = 4;
 constexpr int kOpsPerTurn = 64;  // then the other rules come first
 constexpr std::size_t kQueuedInAll = 1 << 16, kQueuedMin = 64;
@@ -157,8 +155,6 @@ Task<> ExpiryService::run() {
   while (true) {
     co_await executor_.sleep(kExpiryRound);
     open_.forget_lapsed();
-    std::erase_if(unreachable_since_,
-                  [now = executor_.now()](const auto& one) { return one.second + kUnreachableRemembered <= now; });
     if (executor_.now() < begin) continue;
     const Result<> done = co_await round().outcome();
     if (!done) log::write_limited(log::Level::warn, "expiry_waits", {{"why", done.error().text()}});
@@ -281,23 +277,18 @@ Task<> ExpiryService::enforce(InodeId holder, Tree* tree) {
 }
 
 Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> ExpiryService::stop_writers(ExpireFilesOp* op) {
-  const ExpiryRule rule = rules_.at(op->directory);
   const std::vector<ExpireFilesOp::File> planned = std::exchange(op->files, {});
   std::vector<Task<std::unique_ptr<WriteBarrier::Hold>>> raising;
   raising.reserve(planned.size());
   for (const ExpireFilesOp::File& file : planned) raising.push_back(barrier_.raise(file.inode));
   auto holds = co_await all_of(std::move(raising));
-  bool older_waits = false;  // the size limit removes no newer file before it
   for (std::size_t i = 0; i < planned.size();) {
     const std::size_t kept = op->files.size();
-    bool stays = older_waits && !rule.is_too_old(planned[i].from, journal_.now());
+    bool stays = false;
     do {
-      const InodeId file = planned[i].inode;
-      const bool has_changed = !holds[i] && holds[i].error().code == Code::conflict;
-      if (holds[i] || has_changed) unreachable_since_.erase(file);
-      const bool waits = !holds[i] && !has_changed && waits_for_servers(file, holds[i].error());
-      stays = stays || has_changed || waits || open_.contains(file);
-      older_waits = older_waits || waits;
+      if (!holds[i] && holds[i].error().code != Code::conflict)
+        log::write_limited(log::Level::warn, "expiry_waits", {{"why", holds[i].error().text()}});
+      stays = stays || !holds[i] || open_.contains(planned[i].inode);
       op->files.push_back(planned[i++]);
     } while (i < planned.size() && planned[i].follows);
     if (stays) op->files.resize(kept);
@@ -305,15 +296,11 @@ Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> ExpiryService::st
   co_return holds;
 }
 
-bool ExpiryService::waits_for_servers(InodeId file, const Error& why) {
-  log::write_limited(log::Level::warn, "expiry_waits", {{"why", why.text()}});
-  return executor_.now() < unreachable_since_.try_emplace(file, executor_.now()).first->second + kUnreachableKept;
-}
-
 Task<> ExpiryService::scan(InodeId holder, Tree* tree) {
   const Instant start = executor_.now();
   const WallMs now = journal_.now();
-  ExpiryQueue queue(state_, open_, holder, std::max(kQueuedInAll / rules_.size(), kQueuedMin), now);
+  const auto is_held = [this](InodeId file) { return open_.contains(file) || !barrier_.is_reachable(file); };
+  ExpiryQueue queue(state_, is_held, holder, std::max(kQueuedInAll / rules_.size(), kQueuedMin), now);
   const auto add = [&](InodeId file) {
     queue.add_file(file, now);
     tree->newest = std::max<WallMs>(tree->newest, state_.names().inode(file)->written);

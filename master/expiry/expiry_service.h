@@ -17,6 +17,7 @@
 #include "bus/endpoint.h"
 #include "bus/messages/client/policy.h"
 #include "master/expiry/expiry_queue.h"
+#include "master/expiry/open_inodes.h"
 #include "master/expiry/restore_pause.h"
 #include "master/expiry/slow_readers.h"
 #include "master/layout/write_barrier.h"
@@ -89,7 +90,6 @@ class ExpiryService {
   Task<> enforce(InodeId holder, Tree* tree);
   // Takes the files that do not pass the barrier out of the op.
   Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> stop_writers(ExpireFilesOp* op);
-  bool waits_for_servers(InodeId file, const Error& why);
   Task<> scan(InodeId holder, Tree* tree);
   Task<bus::SetExpiry::Reply> estimate(InodeId holder, ExpiryRule rule, InodeId ignored_rule);
   bool has_limit(InodeId holder) const;
@@ -109,7 +109,6 @@ class ExpiryService {
   std::map<InodeId, Tree> trees_;
   std::vector<std::pair<InodeId, InodeId>> attached_;  // since the last round: the rule's directory, and the inode
   bool has_missed_attached_ = false;
-  std::map<InodeId, Instant> unreachable_since_;  // due files that cannot be frozen
 };
 
 }  // namespace gfs::master

@@ -15,6 +15,7 @@
 #include "master/namespace/rules.h"
 #include "master/namespace/xattrs.h"
 #include "master/packs/state/pack_ranges.h"
+#include "master/queues/state/processed_files.h"
 
 namespace gfs::master {
 
@@ -145,17 +146,12 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
     if (handle.value == 0) handle = co_await allocate(ask.inode, ask.index);
     co_await layout_.failures.reported_by_client(ask.unreachable, handle, ask.failed);
     co_await layout_.activator.make_writable(handle, handle == before ? ask.failed : Version{});
-    // This precedes the write, because a snapshot or a copy of the new bytes would keep the old ETag forever.
-    if (!ask.keeps_description && !find_xattr(state_.names(), ask.inode, bus::kObjectXattr).empty()) {
-      co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, ask.index);
-      (void)co_await journal_.commit(
-          SetSizeOp{.inode = ask.inode, .changed = true, .evidence = WriteEvidence::location_request()});
-    }
+    const Version permitted = co_await permit_writes(ask, handle);
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     co_await state_.mounts().check_holder(ask.holder);
     // A snapshot may have taken the chunk from the file, or a mount may have stored the file in an open pack.
     const bool still_its = chunk && state_.chunks().at(ask.inode, ask.index) == handle && !chunk->shared();
-    if (still_its && !layout_.activator.must_be_frozen(handle, *chunk)) {
+    if (still_its && chunk->configuration.version == permitted && !layout_.activator.must_be_frozen(handle, *chunk)) {
       bus::ChunkLayout there = describe(*chunk, handle, false);
       add_ticket(there, caller, true);
       co_return there;
@@ -165,6 +161,26 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
   }
   co_await fail(Code::unavailable, "file {}: snapshots of it keep being created", ask.inode);
   co_return bus::ChunkLayout{};
+}
+
+// A writer may make no claim, so its request counts as the change where a later report would not do. A snapshot or a copy
+// of the new bytes would keep the old ETag forever, and a processed file would be removed if the report got lost.
+Task<Version> LayoutService::permit_writes(bus::LocateForWrite ask, ChunkHandle handle) {
+  const bool is_object = !ask.keeps_description && !find_xattr(state_.names(), ask.inode, bus::kObjectXattr).empty();
+  if (is_object) co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, ask.index);
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  if (!chunk) co_return Version();
+  const bool is_taken = state_.check_file(ask.inode) && is_taken_for_removal(state_, ask.inode);
+  if (is_taken && ask.keeps_description) {
+    // A frozen version serves the sync, but not a write that follows it.
+    const Result<bus::Configure::Reply> frozen = co_await layout_.orders.configure(handle, *chunk, true).outcome();
+    layout_.active.forget_up_to(handle, chunk->configuration.version);
+    if (!frozen) co_return Version();
+  } else if (is_taken || is_object) {
+    (void)co_await journal_.commit(
+        SetSizeOp{.inode = ask.inode, .changed = true, .evidence = WriteEvidence::location_request()});
+  }
+  co_return chunk->configuration.version;
 }
 
 Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForAppend ask, bus::Caller caller) {

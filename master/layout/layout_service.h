@@ -49,6 +49,8 @@ class LayoutService {
   template <class Ask, class Reply>
   Task<Reply> with_room(Task<Reply> (LayoutService::*locate)(Ask, bus::Caller), Ask ask, bus::Caller caller);
   Task<bus::ChunkLayout> make_writable(bus::LocateForWrite ask, bus::Caller caller);
+  // Logs the change in advance where that is needed. Returns the only version that the writer may learn of.
+  Task<Version> permit_writes(bus::LocateForWrite ask, ChunkHandle handle);
   Task<bus::LocateForAppend::Reply> make_appendable(bus::LocateForAppend ask, bus::Caller caller);
   bus::ChunkLayout describe(const Chunk& chunk, ChunkHandle handle, bool for_reading) const;
   // Whether the chunk cannot become active before a missing server returns, so that its real length may stay unknown.

@@ -18,14 +18,10 @@ Task<std::unique_ptr<WriteBarrier::Hold>> WriteBarrier::raise(InodeId file) {
   if (layout_.truncation.cuts(file)) co_await fail(Code::conflict, "file {} is being truncated", file);
   auto hold = std::make_unique<Hold>(layout_, file);
   if (MUTANT("removal_without_proof")) co_return hold;
-  std::vector<ChunkHandle> handles;
+  const std::vector<ChunkHandle> handles = chunks_to_check(file);
   std::vector<Task<Contents>> stops;
-  for (const ChunkHandle handle : state_.chunks().range(file, state_.chunks().part(file) ? 1 : 0, kChunksMax)) {
-    const Chunk chunk = *state_.chunks().find(handle);
-    if (chunk.configuration.unwritten && !layout_.restores.is_old(handle, chunk)) continue;
-    handles.push_back(handle);
-    stops.push_back(stop_chunk(hold.get(), handle));
-  }
+  stops.reserve(handles.size());
+  for (const ChunkHandle handle : handles) stops.push_back(stop_chunk(hold.get(), handle));
   std::vector<Result<Contents>> stopped = co_await all_of(std::move(stops));
   for (std::size_t i = 0; i < handles.size(); ++i) {
     if (stopped[i]) co_await compare(file, handles[i], *stopped[i]);
@@ -36,42 +32,92 @@ Task<std::unique_ptr<WriteBarrier::Hold>> WriteBarrier::raise(InodeId file) {
   co_return hold;
 }
 
+Task<> WriteBarrier::freeze(InodeId file) {
+  Hold hold(layout_, file);
+  std::vector<Task<>> freezes;
+  for (const ChunkHandle handle : chunks_to_check(file)) freezes.push_back(freeze_chunk(&hold, handle));
+  std::vector<Result<>> frozen = co_await all_of(std::move(freezes));
+  for (Result<>& one : frozen) co_await std::move(one);
+}
+
+bool WriteBarrier::is_reachable(InodeId file) const {
+  return std::ranges::all_of(chunks_to_check(file), [this](ChunkHandle handle) {
+    const Chunk chunk = *state_.chunks().find(handle);
+    return std::ranges::any_of(chunk.configuration.members, [&](ServerId member) {
+      const ServerTable::Replica replica = servers_.replica(member, handle, false);
+      return is_up(member) && replica != ServerTable::Replica::missing && replica != ServerTable::Replica::in_doubt;
+    });
+  });
+}
+
+std::vector<ChunkHandle> WriteBarrier::chunks_to_check(InodeId file) const {
+  std::vector<ChunkHandle> handles = state_.chunks().range(file, state_.chunks().part(file) ? 1 : 0, kChunksMax);
+  std::erase_if(handles, [this](ChunkHandle handle) {
+    const Chunk chunk = *state_.chunks().find(handle);
+    const auto lacks_it = [&](ServerId member) {
+      return !state_.servers().contains(member) ||
+             servers_.replica(member, handle, false) == ServerTable::Replica::missing;
+    };
+    const Configuration& configuration = chunk.configuration;
+    const bool is_lost = std::ranges::all_of(configuration.members, lacks_it) &&
+                         std::ranges::all_of(configuration.settled_members, lacks_it);
+    return (configuration.unwritten || is_lost) && !layout_.restores.is_old(handle, chunk);
+  });
+  return handles;
+}
+
 Task<WriteBarrier::Contents> WriteBarrier::stop_chunk(Hold* hold, ChunkHandle handle) {
-  if (Result<Contents> contents = co_await freeze_present_version(handle).outcome()) co_return *contents;
+  if (co_await freeze_present_version(handle).outcome()) {
+    if (Result<Contents> contents = co_await ask_members(handle).outcome()) co_return *contents;
+  }
+  co_await freeze_next_version(hold, handle);
+  co_return co_await ask_members(handle);
+}
+
+Task<> WriteBarrier::freeze_chunk(Hold* hold, ChunkHandle handle) {
+  if (!co_await freeze_present_version(handle).outcome()) co_await freeze_next_version(hold, handle);
+}
+
+Task<> WriteBarrier::freeze_present_version(ChunkHandle handle) {
+  const Semaphore::Held turn = co_await freezes_.take(1);
+  const std::optional<Chunk> chunk = state_.chunks().find(handle);
+  if (!chunk || !layout_.reconfigurer.is_settled(handle, *chunk))
+    co_await fail(Code::unavailable, "chunk {} needs another version", handle);
+  const Configuration& configuration = chunk->configuration;
+  if (!is_up(configuration.primary)) {
+    // The end of its lease has frozen its versions. But no other member has what it has acknowledged alone.
+    if (layout_.orders.session_left(configuration.primary) == Duration::zero() && configuration.lone.empty()) co_return;
+    co_await fail(Code::unavailable, "the primary of chunk {} does not answer", handle);
+  }
+  Result<bus::Configure::Reply> frozen = co_await layout_.orders.configure(handle, *chunk, true).outcome();
+  layout_.active.forget_up_to(handle, configuration.version);  // even if only the answer was lost
+  // A primary that cannot resume the version acknowledges nothing in it either.
+  if (!frozen && frozen.error().code != Code::conflict) co_await fail(std::move(frozen));
+}
+
+Task<> WriteBarrier::freeze_next_version(Hold* hold, ChunkHandle handle) {
   PROBE("a chunk was activated for the removal of its file");
   const Instant until = endpoint_.executor().now() + kActivationTime;
   const Semaphore::Held turn = co_await with_deadline(endpoint_.executor(), until, "freezing", activations_.take(1));
   layout_.active.forget(handle);  // a frozen version may have lost a member since
   std::vector<ChunkHandle> chunks{handle};
   co_await layout_.freezer.freeze(hold->freeze_, std::move(chunks), until);
-  co_return co_await ask_members(handle);
 }
 
-Task<WriteBarrier::Contents> WriteBarrier::freeze_present_version(ChunkHandle handle) {
-  const Semaphore::Held turn = co_await freezes_.take(1);
-  const std::optional<Chunk> chunk = state_.chunks().find(handle);
-  if (!chunk || !layout_.reconfigurer.is_settled(handle, *chunk) ||
-      !layout_.health.all_usable(handle, chunk->configuration))
-    co_await fail(Code::unavailable, "chunk {} needs another version", handle);
-  Result<bus::Configure::Reply> frozen = co_await layout_.orders.configure(handle, *chunk, true).outcome();
-  layout_.active.forget_up_to(handle, chunk->configuration.version);  // even if only the answer was lost
-  // A primary that cannot resume the version acknowledges nothing in it either.
-  if (!frozen && frozen.error().code != Code::conflict) co_await fail(std::move(frozen));
-  co_return co_await ask_members(handle);
-}
-
-// An overwrite is reported by the member that was the primary at its time.
+// Every member has each acknowledged write. An overwrite is reported by the one that was the primary at its time.
 Task<WriteBarrier::Contents> WriteBarrier::ask_members(ChunkHandle handle) {
+  const Semaphore::Held turn = co_await freezes_.take(1);
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
   if (!chunk) co_return fail(Code::not_found, "chunk {} no longer exists", handle);
   const bus::ChunkLength ask{handle, chunk->configuration.version};
   std::vector<Task<Contents>> requests;
   for (const ServerId member : chunk->configuration.members) {
+    if (!is_up(member)) continue;
     const Server* server = servers_.find(member);
-    if (server == nullptr || !server->registered())
-      co_return fail(Code::unavailable, "server {} has not registered yet", member);
+    if (!server->registered()) co_return fail(Code::unavailable, "server {} has not registered yet", member);
     requests.push_back(endpoint_.call(bus::Peer::on(server->route), ask));
   }
+  if (requests.empty()) co_return fail(Code::unavailable, "no member of chunk {} is up", handle);
   Contents all;
   std::vector<Result<Contents>> replies = co_await all_of(std::move(requests));
   for (Result<Contents>& reply : replies) {

@@ -45,14 +45,23 @@ class WriteBarrier {
   // conflict: the file has changed, and the log has the change by now or will get it. Any other error means that a
   // chunk could not be frozen.
   Task<std::unique_ptr<Hold>> raise(InodeId file);
+  // Only the freeze: every writer must ask the master again before its next write.
+  Task<> freeze(InodeId file);
+  // Whether each chunk has a member that can be asked now.
+  bool is_reachable(InodeId file) const;
 
  private:
   using Contents = bus::ChunkLength::Reply;
   static constexpr std::size_t kChunksAtOnce = 64;
 
+  bool is_up(ServerId server) const { return !servers_.overdue(server, endpoint_.executor().now()); }
+  // Leaves out the chunks that cannot have an unknown write: packs, unwritten chunks, and those that no member has.
+  std::vector<ChunkHandle> chunks_to_check(InodeId file) const;
   Task<Contents> stop_chunk(Hold* hold, ChunkHandle handle);
-  // Fails if only a new version can stop the writers of the chunk, or make its members agree.
-  Task<Contents> freeze_present_version(ChunkHandle handle);
+  Task<> freeze_chunk(Hold* hold, ChunkHandle handle);
+  // Fails if only a new version can stop the writers of the chunk.
+  Task<> freeze_present_version(ChunkHandle handle);
+  Task<> freeze_next_version(Hold* hold, ChunkHandle handle);
   Task<Contents> ask_members(ChunkHandle handle);
   // conflict: the log lacks a write to the chunk.
   Task<> compare(InodeId file, ChunkHandle handle, Contents contents);

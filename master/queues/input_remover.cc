@@ -5,6 +5,26 @@
 
 namespace gfs::master {
 
+Task<InputRemover::Jobs> InputRemover::freeze_inputs(TakeFilesOp op, Jobs jobs) {
+  constexpr std::uint64_t kPostponedMs = 5000;
+  std::vector<Task<>> freezes;
+  for (const bus::TakeFiles::Job& job : jobs) freezes.push_back(settings_.barrier.freeze(job.inode));
+  const std::vector<Result<>> frozen = co_await all_of(std::move(freezes));
+  op.settled.clear();
+  op.count = 0;
+  Jobs ready;
+  for (std::size_t i = 0; i < jobs.size(); ++i) {
+    const bus::RecordRange numbers{jobs[i].number, jobs[i].number + 1};
+    if (frozen[i]) {
+      ready.push_back(std::move(jobs[i]));
+    } else {
+      op.settled.push_back({numbers, bus::Fate::again, jobs[i].tries - 1, kPostponedMs});
+    }
+  }
+  if (!op.settled.empty()) (void)co_await journal_.commit(std::move(op));
+  co_return ready;
+}
+
 Task<> InputRemover::remove_due(std::vector<InodeId> files) {
   constexpr Duration kRemovalAwaited = 500ms;
   std::erase_if(files, [this](InodeId file) {

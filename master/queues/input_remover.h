@@ -8,6 +8,7 @@
 #include "base/runtime/single_flight.h"
 #include "master/expiry/open_inodes.h"
 #include "master/layout/write_barrier.h"
+#include "master/queues/state/queue_ops.h"
 
 namespace gfs::master {
 
@@ -25,6 +26,10 @@ class InputRemover {
   InputRemover(const MasterState& state, Journal& journal, Executor& executor, Settings settings)
       : state_(state), journal_(journal), executor_(executor), settings_(std::move(settings)) {}
 
+  // Freezes the files of the jobs that `op` has taken, so that no write can follow their start without a log entry
+  // (LayoutService::permit_writes). Returns the jobs that may begin, and postpones the others.
+  using Jobs = std::vector<bus::TakeFiles::Job>;
+  Task<Jobs> freeze_inputs(TakeFilesOp op, Jobs jobs);
   // Removes those of the files that are due. A removal that takes more than a moment continues after this returns.
   Task<> remove_due(std::vector<InodeId> files);
   // Keeps looking at the files that were not due when their jobs ended, until it is cancelled.

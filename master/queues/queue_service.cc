@@ -116,13 +116,15 @@ Task<bus::TakeFiles::Reply> QueueService::take_files(bus::TakeFiles ask, bus::Ca
       exists ? !op.settled.empty() || (op.count > 0 && has_file_job(key)) : op.settled.empty() || op.count > 0;
   std::vector<InodeId> done = exists ? files_done(*group, ask) : std::vector<InodeId>();
   if (changes || (exists && op.remove && !group->members().remove))
-    (void)co_await journal_.commit(std::move(op), {}, 0, caller.index);
+    (void)co_await journal_.commit(op, {}, 0, caller.index);
   (void)co_await remover_.remove_due(std::move(done)).outcome();
   monitor_.note_member(key, ask.member, std::chrono::milliseconds(ask.lease_ms) + kMemberSlack);
   (void)monitor_.note_first_number(key, ask.member, ask.first);
   if (any_done(ask.settled)) monitor_.note_progress(key);
   if (ask.count > 0) turns_.pass_on(key, ask.member);
-  co_return see(ask);
+  bus::TakeFiles::Reply reply = see(ask);
+  if (ask.remove) reply.jobs = co_await remover_.freeze_inputs(std::move(op), std::move(reply.jobs));
+  co_return reply;
 }
 
 Task<bus::RetryFiles::Reply> QueueService::retry(bus::RetryFiles ask, bus::Caller caller) {

@@ -66,9 +66,9 @@ struct RemovalProof : MountFixture {
     for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
     world.run_for(20s);
   }
+  bus::ChunkLayout layout() { return run(scene.ask_master(bus::LocateForRead{stored.inode, 0, 1}))->layout.at(0); }
   int only_holder() {
-    const bus::Member holder =
-        run(scene.ask_master(bus::LocateForRead{stored.inode, 0, 1}))->layout.at(0).members.at(0);
+    const bus::Member holder = layout().members.at(0);
     for (int i = 0; i < 3; ++i) {
       if (holder.control.contains(fmt::format("cs{}", i))) return i;
     }
@@ -117,11 +117,41 @@ TEST_F(RemovalProof, AnUnreportedOverwriteGetsAnotherJob) {
     ASSERT_EQ(take(), "first");
     ASSERT_TRUE(run(writer.write(0, "FIRST")));
     acknowledge();
+    world.run_for(12s);  // the primary's report would be one more change
     EXPECT_EQ(take(), "FIRST");
     acknowledge();
-    world.run_for(10s);
     EXPECT_FALSE(exists("file"));
   }
+}
+
+TEST_F(RemovalProof, AnOverwriteThatNoChunkserverRemembersGetsAnotherJob) {
+  for (const bool syncs_first : {false, true}) {
+    UnclaimedWriter writer = store("file");
+    ASSERT_TRUE(run(writer.write(5, "!")));  // it keeps the layout
+    world.run_for(syncs_first ? 40s : 12s);
+    ASSERT_EQ(take(), "first!");
+    ASSERT_TRUE(!syncs_first || run(writer.locate_for_sync()));
+    ASSERT_TRUE(run(writer.write(0, "FIRST")));
+    restart_chunkservers();
+    acknowledge();
+    ASSERT_TRUE(exists("file"));
+    EXPECT_EQ(take(), "FIRST!");
+    acknowledge();
+  }
+}
+
+TEST_F(RemovalProof, AJobWaitsUntilItsFileIsFrozen) {
+  store("unreachable", 1);
+  const int holder = only_holder();
+  scene.cluster.kill_chunkserver(holder);
+  store("other");
+  take();
+  EXPECT_EQ(job->path, in_cluster("other"));
+  acknowledge();
+  scene.cluster.start_chunkserver(holder);
+  take();
+  EXPECT_EQ(job->path, in_cluster("unreachable"));
+  EXPECT_EQ(job->tries(), 1U);
 }
 
 TEST_F(RemovalProof, ASnapshotHidesNoOverwrite) {
@@ -297,17 +327,50 @@ TEST_F(RemovalProof, AFileDoesNotExpireWithAnUnreportedOverwrite) {
   EXPECT_TRUE(exists("file"));
 }
 
-TEST_F(RemovalProof, AnUnreachableFileExpiresLate) {
-  store("unreachable", 1);
+TEST_F(RemovalProof, UnreachableFilesStayAndDelayNoLimit) {
+  constexpr int kFiles = 300;  // more than one op takes
+  const auto name = [](int number) { return fmt::format("unreachable{}", number); };
+  for (int i = 0; i < kFiles; ++i) store(name(i), 1);
+  for (const char* other : {"old", "new"}) store(other, kPacked);
+  for (int i = 0; i < 3; ++i) scene.cluster.kill_chunkserver(i);
+  world.run_for(5s);
+  ASSERT_TRUE(run(scene.client().set_expiry({.path = kTop, .bytes = 5})));
+  world.run_for(5s);
+  EXPECT_FALSE(exists("old"));
+  world.run_for(100s);
+  EXPECT_TRUE(exists(name(0)) && exists("new"));
+  for (int i = 0; i < 3; ++i) scene.cluster.start_chunkserver(i);
+  world.run_for(30s);
+  EXPECT_EQ(run(scene.client().list(kTop))->size(), 1U);
+}
+
+TEST_F(RemovalProof, AFileWhoseServerWasForgottenExpires) {
+  store("lost", 1);
+  const ServerId holder = layout().members.at(0).server;
   scene.cluster.kill_chunkserver(only_holder());
-  store("other");
+  ASSERT_TRUE(run(scene.client().set_expiry({.path = kTop, .age_ms = 60'000})));
+  world.run_for(200s);
+  ASSERT_TRUE(exists("lost"));
+  ASSERT_TRUE(run(scene.ask_master(bus::ForgetServer{holder, true})));
+  world.run_for(5s);
+  EXPECT_FALSE(exists("lost"));
+}
+
+TEST_F(RemovalProof, ExpiryWithAServerOffNeedsNoNewVersions) {
+  std::map<InodeId, Version> versions;
+  for (int i = 0; i < 12; ++i) {
+    store(std::to_string(i));
+    versions[stored.inode] = layout().version;
+  }
+  scene.cluster.kill_chunkserver(0);
   world.run_for(100s);
   ASSERT_TRUE(run(scene.client().set_expiry({.path = kTop, .age_ms = 60'000})));
-  world.run_for(10s);
-  EXPECT_FALSE(exists("other"));
-  EXPECT_TRUE(exists("unreachable"));
-  world.run_for(35s);
-  EXPECT_FALSE(exists("unreachable"));
+  world.run_for(5s);
+  EXPECT_TRUE(run(scene.client().list(kTop))->empty());
+  for (const auto& [inode, version] : versions) {
+    stored.inode = inode;
+    EXPECT_EQ(layout().version, version);
+  }
 }
 
 }  // namespace

@@ -21,6 +21,18 @@ InodeId removable_name(const MasterState& state, InodeId file) {
   return is_needed ? InodeId() : removable;
 }
 
+bool is_taken_for_removal(const MasterState& state, InodeId file) {
+  bool is_taken = false;
+  each_covering(state.names(), state.directory_groups(), file, [&](const DirectoryGroup& group, InodeId) {
+    const auto job = group.jobs().find(file);
+    const bool runs =
+        job != group.jobs().end() && !job->second.member.nil() && job->second.state == FileJob::State::current;
+    is_taken =
+        is_taken || (runs && group.members().remove) || group.marked(DirectoryGroup::Mark::removable).contains(file);
+  });
+  return is_taken && !MUTANT("removal_ignores_overwrite");
+}
+
 Decision apply_op(StateUpdate& update, const RemoveProcessedOp& op) {
   Decision decision;
   update.is_turnover = true;

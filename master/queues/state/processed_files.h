@@ -10,6 +10,9 @@ namespace gfs::master {
 // Returns a name of the file that a group wants removed. {0}: there is none, a group still needs the file, or it is open.
 InodeId removable_name(const MasterState& state, InodeId file);
 
+// Whether the file is removed after a job that has already begun, unless the log shows a change.
+bool is_taken_for_removal(const MasterState& state, InodeId file);
+
 struct RemoveProcessedOp {
   static constexpr OpTraits traits{"remove_processed", kLevelOfVersions};
   static constexpr std::size_t kFilesMax = 128;

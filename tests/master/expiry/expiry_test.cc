@@ -3,6 +3,7 @@
 
 #include "base/runtime/sim_executor.h"
 #include "master/expiry/expiry_queue.h"
+#include "master/expiry/open_inodes.h"
 #include "master/expiry/restore_pause.h"
 #include "tests/master/through_checkpoint.h"
 
@@ -34,7 +35,7 @@ class ExpiryTest : public testing::Test {
   }
   void write(InodeId file) { run(SetSizeOp{.inode = file, .size = 100, .changed = true, .complete = true}); }
   ExpiryQueue scan(std::size_t capacity = 100) {
-    ExpiryQueue queue(state, open, top, capacity, time);
+    ExpiryQueue queue(state, std::bind_front(&OpenInodes::contains, &open), top, capacity, time);
     std::erase_if(files, [this](InodeId file) { return state.names().inode(file) == nullptr; });
     for (const InodeId file : files) queue.add_file(file, time);
     return queue;

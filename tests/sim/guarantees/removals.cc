@@ -75,16 +75,8 @@ class UnclaimedWrites final : public Feature {
         co_return;
       }
       end += text.size();
-      if (way != Way::overwrite) input.acknowledged.push_back(text);
-      if (way == Way::overwrite && co_await is_removed_without_outage(filesystem, path, edges))
-        input.acknowledged.push_back(text);
+      input.acknowledged.push_back(text);
     }
-  }
-
-  // Only the memory of its primary has an overwrite that is neither claimed nor synced (docs/design/versions.md).
-  Task<bool> is_removed_without_outage(Filesystem& filesystem, std::string path, std::uint64_t edges) {
-    while (!had_outage_since(edges) && co_await filesystem.exists(path)) co_await stage_.pause(500ms);
-    co_return !had_outage_since(edges);
   }
 
   Task<> check_file(Filesystem& filesystem, std::string path) {

@@ -19,6 +19,11 @@ class UnclaimedWriter {
     client::ChunkAt at{file_.inode, 0, file_.path};
     (void)co_await parts_.writer.write(std::move(at), offset, Bytes::of(std::move(text)), parts_.context.deadline());
   }
+  // As a sync does, which leaves the layout in the cache.
+  Task<> locate_for_sync() {
+    client::ChunkAt at{file_.inode, 0, file_.path};
+    (void)co_await parts_.writer.locate(std::move(at), {}, {}, parts_.context.deadline(), true);
+  }
   Task<> sync_appends() { return appender_->sync(); }
 
  private:
