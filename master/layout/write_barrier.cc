@@ -9,8 +9,8 @@ namespace gfs::master {
 
 namespace {
 
-// An activation that takes longer continues, and serves the next attempt.
-constexpr Duration kActivationTime = 2s;
+// Slow disks must be able to finish within it. A writer would otherwise replace each frozen version before it is used.
+constexpr Duration kActivationTime = 30s;
 
 }  // namespace
 
@@ -21,7 +21,7 @@ Task<std::unique_ptr<WriteBarrier::Hold>> WriteBarrier::raise(InodeId file) {
   const std::vector<ChunkHandle> handles = chunks_to_check(file);
   std::vector<Task<Contents>> stops;
   stops.reserve(handles.size());
-  for (const ChunkHandle handle : handles) stops.push_back(stop_chunk(hold.get(), handle));
+  for (const ChunkHandle handle : handles) stops.push_back(stop_chunk(handle));
   std::vector<Result<Contents>> stopped = co_await all_of(std::move(stops));
   for (std::size_t i = 0; i < handles.size(); ++i) {
     if (stopped[i]) co_await compare(file, handles[i], *stopped[i]);
@@ -33,9 +33,9 @@ Task<std::unique_ptr<WriteBarrier::Hold>> WriteBarrier::raise(InodeId file) {
 }
 
 Task<> WriteBarrier::freeze(InodeId file) {
-  Hold hold(layout_, file);
+  const Hold hold(layout_, file);
   std::vector<Task<>> freezes;
-  for (const ChunkHandle handle : chunks_to_check(file)) freezes.push_back(freeze_chunk(&hold, handle));
+  for (const ChunkHandle handle : chunks_to_check(file)) freezes.push_back(freeze_chunk(handle));
   std::vector<Result<>> frozen = co_await all_of(std::move(freezes));
   for (Result<>& one : frozen) co_await std::move(one);
 }
@@ -66,16 +66,16 @@ std::vector<ChunkHandle> WriteBarrier::chunks_to_check(InodeId file) const {
   return handles;
 }
 
-Task<WriteBarrier::Contents> WriteBarrier::stop_chunk(Hold* hold, ChunkHandle handle) {
+Task<WriteBarrier::Contents> WriteBarrier::stop_chunk(ChunkHandle handle) {
   if (co_await freeze_present_version(handle).outcome()) {
     if (Result<Contents> contents = co_await ask_members(handle).outcome()) co_return *contents;
   }
-  co_await freeze_next_version(hold, handle);
+  co_await freeze_next_version(handle);
   co_return co_await ask_members(handle);
 }
 
-Task<> WriteBarrier::freeze_chunk(Hold* hold, ChunkHandle handle) {
-  if (!co_await freeze_present_version(handle).outcome()) co_await freeze_next_version(hold, handle);
+Task<> WriteBarrier::freeze_chunk(ChunkHandle handle) {
+  if (!co_await freeze_present_version(handle).outcome()) co_await freeze_next_version(handle);
 }
 
 Task<> WriteBarrier::freeze_present_version(ChunkHandle handle) {
@@ -95,13 +95,12 @@ Task<> WriteBarrier::freeze_present_version(ChunkHandle handle) {
   if (!frozen && frozen.error().code != Code::conflict) co_await fail(std::move(frozen));
 }
 
-Task<> WriteBarrier::freeze_next_version(Hold* hold, ChunkHandle handle) {
+Task<> WriteBarrier::freeze_next_version(ChunkHandle handle) {
   PROBE("a chunk was activated for the removal of its file");
   const Instant until = endpoint_.executor().now() + kActivationTime;
   const Semaphore::Held turn = co_await with_deadline(endpoint_.executor(), until, "freezing", activations_.take(1));
   layout_.active.forget(handle);  // a frozen version may have lost a member since
-  std::vector<ChunkHandle> chunks{handle};
-  co_await layout_.freezer.freeze(hold->freeze_, std::move(chunks), until);
+  co_await with_deadline(endpoint_.executor(), until, "freezing", layout_.activator.make_frozen(handle));
 }
 
 // Every member has each acknowledged write. An overwrite is reported by the one that was the primary at its time.

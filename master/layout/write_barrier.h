@@ -36,7 +36,6 @@ class WriteBarrier {
     Hold& operator=(const Hold&) = delete;
 
    private:
-    friend class WriteBarrier;
     ChunkActivator& activator_;
     const InodeId file_;
     FileFreezer::Freeze freeze_;
@@ -57,11 +56,12 @@ class WriteBarrier {
   bool is_up(ServerId server) const { return !servers_.overdue(server, endpoint_.executor().now()); }
   // Leaves out the chunks that cannot have an unknown write: packs, unwritten chunks, and those that no member has.
   std::vector<ChunkHandle> chunks_to_check(InodeId file) const;
-  Task<Contents> stop_chunk(Hold* hold, ChunkHandle handle);
-  Task<> freeze_chunk(Hold* hold, ChunkHandle handle);
+  // These need a Hold on the file.
+  Task<Contents> stop_chunk(ChunkHandle handle);
+  Task<> freeze_chunk(ChunkHandle handle);
   // Fails if only a new version can stop the writers of the chunk.
   Task<> freeze_present_version(ChunkHandle handle);
-  Task<> freeze_next_version(Hold* hold, ChunkHandle handle);
+  Task<> freeze_next_version(ChunkHandle handle);
   Task<Contents> ask_members(ChunkHandle handle);
   // conflict: the log lacks a write to the chunk.
   Task<> compare(InodeId file, ChunkHandle handle, Contents contents);

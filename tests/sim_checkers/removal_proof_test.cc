@@ -154,6 +154,22 @@ TEST_F(RemovalProof, AJobWaitsUntilItsFileIsFrozen) {
   EXPECT_EQ(job->tries(), 1U);
 }
 
+// The job's freeze meets the activation that the writer has asked for.
+TEST_F(RemovalProof, SlowDisksStarveNeitherTheJobNorTheWriter) {
+  UnclaimedWriter writer = store("file");
+  restart_chunkservers();
+  for (int i = 0; i < 3; ++i) scene.cluster.disk(i).set_faults({.sync_fixed = 1500ms});
+  TaskGroup writing;
+  std::optional<Result<>> written;
+  writing.spawn(writer.write(5, "!"), [&written](Result<> result) { written = std::move(result); });
+  world.run_for(500ms);
+  const Instant began = world.now();
+  feed.emplace(scene.client(), kTop, client::GroupSettings{.group = "g", .lease = 1h, .remove = true});
+  EXPECT_TRUE(run(feed->next()));
+  EXPECT_LT(world.now() - began, 20s);
+  EXPECT_TRUE(world.run_until([&] { return written.has_value(); }, 60s) && *written);
+}
+
 TEST_F(RemovalProof, ASnapshotHidesNoOverwrite) {
   UnclaimedWriter writer = store("file");
   ASSERT_EQ(take(), "first");

@@ -475,7 +475,7 @@ TEST_F(AppendScenario, I32_PrimaryDoesNotAcknowledgeAloneAfterItsSession) {
   ASSERT_TRUE(world.run_until([&] { return read(0, 1).has_value(); }, 30s)) << "its session continues";
   Result<bus::AppendChunk::Reply> alone = append(0, 1, "alone");
   ASSERT_FALSE(alone);
-  EXPECT_EQ(alone.error().outcome(), Outcome::may_have_happened) << alone.error().text();
+  EXPECT_EQ(alone.error().code, Code::not_primary) << alone.error().text();
 }
 
 }  // namespace

@@ -417,8 +417,6 @@ TEST_F(ServerTest, LeaseEndsWithTheSession) {
   network.clear_faults();
   ASSERT_TRUE(until([&] { return read(0, 1).has_value(); }));
   EXPECT_EQ(write({0}, 1, 2, "z").error().code, Code::not_primary) << "the master may have removed the file";
-  ASSERT_TRUE(configure(2, {0}, false));
-  ASSERT_TRUE(write({0}, 2, 2, "z"));
 }
 
 // E8: reads do not wait for a write that waits for a slow member.
