@@ -26,6 +26,7 @@
 #include "chunkserver/monitoring/counters.h"
 #include "chunkserver/primary/append_service.h"
 #include "chunkserver/primary/configure_service.h"
+#include "chunkserver/primary/growth_feed.h"
 #include "chunkserver/primary/primary_order.h"
 #include "chunkserver/primary/write_service.h"
 #include "chunkserver/primary/written_reports.h"
@@ -69,6 +70,7 @@ struct ChunkServer::Parts {
     WriteService writes;
     AppendService appends;
     WrittenReports written;
+    GrowthFeed feed;
     Resync copies;
     ConfigureService configures;
     GrowthNotifier growth;
@@ -189,6 +191,7 @@ ChunkServer::Parts::Services::Services(Parts& parts, Identity identity, Heartbea
       writes(parts.endpoint, parts.store, pushes, reservations, order),
       appends(parts.endpoint, parts.store, pushes, reservations, order, heartbeats),
       written(parts.executor, order, heartbeats),
+      feed(parts.executor, parts.store, order),
       copies(parts.endpoint, parts.store, heartbeats, pace),
       configures(parts.endpoint, parts.store, replica, copies, order, identity.server),
       growth(parts.endpoint, parts.store, replica.marks(), heartbeats, identity.server, {}),
@@ -311,7 +314,10 @@ void ChunkServer::Parts::connect_data_path(ServerId self) {
   to.replica.marks().led_here = [&to](ChunkHandle handle, Version version) {
     return to.order.committed(handle, version);
   };
-  to.order.on_written = [&to](ChunkHandle handle, bool over) { to.written.note(handle, over); };
+  to.order.on_written = [&to](ChunkHandle handle, bool over) {
+    to.written.note(handle, over);
+    to.feed.note(handle);
+  };
   to.order.on_synced = [&to](ChunkHandle handle) { to.written.note_synced(handle); };
   to.configures.on_overwritten = [&to](ChunkHandle handle) { to.written.note_overwritten(handle); };
   to.reads.has_unreported_overwrite = [&to](ChunkHandle handle) { return to.written.has_overwrite(handle); };
@@ -390,6 +396,7 @@ void ChunkServer::Parts::serve() {
   endpoint.serve<&WriteService::release>(to.writes);
   endpoint.serve<&AppendService::append>(to.appends);
   endpoint.serve<&AppendService::seal_chunk>(to.appends);
+  endpoint.serve<&GrowthFeed::await>(to.feed);
   endpoint.serve<&InspectService::inspect>(to.inspections);
   endpoint.serve<&InspectService::read_positions>(to.inspections);
   endpoint.serve<&InspectService::read>(to.inspections);

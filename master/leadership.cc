@@ -9,6 +9,7 @@
 #include "gossip/gossip_metrics.h"
 #include "master/backup/epoch_confirmation.h"
 #include "master/consensus/machine_name.h"
+#include "master/health/live_health.h"
 #include "master/history_copier.h"
 
 namespace gfs::master {
@@ -139,7 +140,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       admin_(state_, servers_, replica.log, census_, layout_.activator, replica.checkpointer, collector_,
              replica.reserve, repair_, outlook_,
              {settings_.replicas, settings_.lease, settings_.trash_items, settings_.minimum_for_writing}),
-      events_(state_, journal_, replica.events, {}),
+      events_(state_, journal_, replica.events, live_, {}),
       groups_(state_, journal_, syncer_, executor_,
               {to_ms(settings_.trash), [this] { return collector_.held_back(); }, open_inodes_, barrier_}),
       keys_(executor_, state_, journal_, replica.keys,
@@ -179,6 +180,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     note_deletions();
     const std::vector<bus::Event> events = replica_.events.follow();
     events_.note(events);
+    live_sizes_.note(events);
     expiry_.note(events);
     journal_marker_.note(events);
     overwrite_stamper_.note(events);
@@ -384,6 +386,8 @@ void Leadership::start(Addresses addresses) {
   if (settings_.balance_threshold > 0) group_.spawn(balance_.run());
   group_.spawn(collector_.run());
   group_.spawn(events_.run());
+  group_.spawn(live_sizes_.run());
+  group_.spawn(report_health_changes(&executor_, &admin_, &live_));
   group_.spawn(masters_.run());
   if (settings_.keys != nullptr) group_.spawn(keys_.run());
   group_.spawn(presences_.run());
@@ -410,6 +414,17 @@ void Leadership::take_over() {
     bus::LeaderChanged news{replica_.identity.epoch, replica_.group->raft().term()};
     (void)endpoint_.cast(bus::Peer::on(server.route), std::move(news));
   }
+}
+
+bus::Event Leadership::describe_leader() const {
+  bus::MasterInfo self;
+  self.id = replica_.group->raft().self();
+  self.address = replica_.group->address_of(self.id);
+  const auto logged = std::ranges::find(state_.masters(), self.id, &bus::MasterInfo::id);
+  bus::Event event;
+  event.machine = machine_name(state_, logged == state_.masters().end() ? self : *logged);
+  event.address = self.address;
+  return event;
 }
 
 void Leadership::leave_machine_of(ServerId server) {

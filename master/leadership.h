@@ -45,6 +45,7 @@
 #include "master/servers/server_service.h"
 #include "master/services/admin_service.h"
 #include "master/services/file_service.h"
+#include "master/services/live_sizes.h"
 #include "master/services/operations_service.h"
 #include "master/services/policy_service.h"
 #include "master/services/retention_loop.h"
@@ -96,6 +97,8 @@ class Leadership {
   void leave_machine_of(ServerId server);
   // Announces the new leader to the chunkservers that were in contact with it as a follower.
   void take_over();
+  // The machine and the address of this master, for the event that announces it.
+  bus::Event describe_leader() const;
   void note_host(const std::string& host);
   Task<> tick();
   Task<> advance_log_for_repairs();
@@ -152,6 +155,8 @@ class Leadership {
   Mounts mounts_;
   OperationsService operations_;
   AdminService admin_;
+  LiveEvents live_{executor_, endpoint_.random(), journal_, replica_.events, [this] { return describe_leader(); }};
+  LiveSizes live_sizes_{state_, servers_, layout_, live_, endpoint_};
   EventService events_;
   QueueService groups_;
   KeyService keys_;

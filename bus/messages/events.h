@@ -3,7 +3,7 @@
 // An event from the master's log has a position. Every client sees these events once and in the same order, and a
 // client that keeps the last position it has seen misses nothing (ReadEvents). The same events are also published as
 // notices, which may be lost and are only a hint to ask. Notices without a position (index 0) are for what is not in
-// the log: facts that are derived, or that only a chunkserver knows.
+// the log: facts that are derived, or that only a chunkserver knows. A client can also ask for those as live events.
 #pragma once
 
 #include <fmt/format.h>
@@ -59,6 +59,8 @@ struct Event {
   std::string by;  // the name of the key that made the change; empty: a master, or a cluster without keys
   InodeId parent, target_parent;  // the directories of `path` and `target`, if a name comes or goes there
   std::uint64_t mount = 0;        // the session that made the change
+  std::string machine;            // the name of the machine of `server`, or of a new leader
+  std::string id;                 // of a live event, which has no position: no other event has the same
 
   template <class Visit>
   void fields(Visit&& visit) const {
@@ -83,10 +85,13 @@ struct Event {
                                "version", version, "length", length, "sealed", sealed, "members", members, "primary",
                                primary, "server", server, "address", address, "rack", rack, "replicas", replicas,
                                "reason", reason, "by", by, "parent", parent, "target_parent", target_parent, "mount",
-                               mount)
+                               mount, "machine", machine, "id", id)
         .unpack(in);
   }
   EventPosition position() const { return {epoch, index, sub}; }
+  bool is_live() const { return index == 0; }
+  // The text that identifies the event: its position, or the id of a live event.
+  std::string identity() const { return id.empty() ? position().text() : id; }
   bool operator==(const Event&) const = default;
 
  private:
@@ -118,6 +123,8 @@ struct Event {
     visit("parent", self.parent);
     visit("target_parent", self.target_parent);
     visit("mount", self.mount);
+    visit("machine", self.machine);
+    visit("id", self.id);
   }
   template <class T>
   static bool told(std::string_view name, const T& value) {
@@ -157,6 +164,9 @@ enum class ReadFrom : std::uint8_t {
 // `next` is the position to ask from again, whether or not an event matched. A subscriber that keeps it loses nothing
 // through a lost connection, a restart of the master, or a pause of a day. There is no other flow control: a subscriber
 // that does not ask costs nothing.
+//
+// With `live`, the reply also has live events, after the logged ones. They can be merged or lost, except for the last
+// size of a file. An older master ignores the field, and its reply has no `live`.
 //   events_lapsed: the events after that position are not kept any more (the message names the oldest one); events are
 //   never left out silently
 //   not_found: no such cursor
@@ -164,15 +174,19 @@ enum class ReadFrom : std::uint8_t {
 struct ReadEvents {
   static constexpr std::string_view kind = "events.read";
   static constexpr Roles senders = kAnyClient;
+  static constexpr std::string_view kLiveFromNow = "now";
   Places places() const { return {.at = {filter.path}}; }
   struct Reply {
     EventPosition next;    // all events up to here were checked
     EventPosition oldest;  // events after this position are kept; 0:0:0: all events ever
     EventPosition last;    // of the log
     std::uint32_t count = 0;
-    std::uint32_t unpacked = 0;  // the payload is an LZ4 block with this size unpacked; 0: it is not packed
-    Bytes payload;               // an EventList; empty if there are none
-    GFS_FIELDS(next, oldest, last, count, unpacked);
+    std::uint32_t unpacked = 0;      // the payload is an LZ4 block with this size unpacked; 0: it is not packed
+    Bytes payload;                   // an EventList; empty if there are none
+    std::string live = {};           // for the next request
+    std::uint32_t late_servers = 0;  // with `live`: chunkservers that are too old to report appends before the log does
+    std::size_t unused_fields() const { return live.empty() ? 2 : 0; }
+    GFS_FIELDS(next, oldest, last, count, unpacked, live, late_servers);
   };
   ReadFrom from = ReadFrom::position;
   EventPosition after;
@@ -181,7 +195,9 @@ struct ReadEvents {
   std::uint32_t bytes = 1 << 20;  // of events; at most 1 MiB, but always room for one event
   std::uint32_t wait_ms = 5000;   // for the first event; at most 30 s. 0: no wait
   bool lz4 = false;               // the answer may be packed, which is done if many subscribers want the same
-  GFS_FIELDS(from, after, name, filter, bytes, wait_ms, lz4);
+  std::string live = {};          // kLiveFromNow, or `live` of the previous reply. Empty: only logged events
+  std::size_t unused_fields() const { return live.empty() ? 1 : 0; }
+  GFS_FIELDS(from, after, name, filter, bytes, wait_ms, lz4, live);
 };
 
 // Stores a position under a name at the master, durably, for a consumer that returns later. The master keeps the events

@@ -132,7 +132,8 @@ typedef enum gfs_flag {
   GFS_REPORT_UNFRAMED = 256, /* deliver GFS_UNFRAMED when the stream skips bytes that are not records */
   GFS_IGNORE_CASE = 512,     /* the patterns of a group ignore the case of ASCII letters */
   GFS_REMOVE_DONE = 1024,    /* remove a job's file once all matching groups have acknowledged that version */
-  GFS_WITH_CONTENT = 2048    /* a job's `data` is that version of its file. Above 256 MiB, the attempt fails */
+  GFS_WITH_CONTENT = 2048,   /* a job's `data` is that version of its file. Above 256 MiB, the attempt fails */
+  GFS_LIVE = 4096            /* also deliver events that are not in the log, such as "file.grown" after each append */
 } gfs_flag;
 
 /* ---- Namespace */
@@ -312,7 +313,7 @@ typedef struct gfs_stream_options {
   uint32_t lease_ms;       /* consume: the records of a dead consumer are redelivered after this time. Default: 30 s */
   uint32_t flags;          /* GFS_REPORT_OUTAGES; follow, watch: GFS_TO_END; follow, consume: GFS_WAIT_FOR_FILE and
                             * GFS_REPORT_UNFRAMED; consume on a directory: GFS_IGNORE_CASE, GFS_REMOVE_DONE and
-                            * GFS_WITH_CONTENT */
+                            * GFS_WITH_CONTENT; watch without GFS_TO_END: GFS_LIVE */
   uint32_t reserved;       /* must be 0 */
   const char* match;       /* consume on a directory: a shell pattern for the names of the files that are jobs */
   /* The remaining fields are also for consume on a directory. Each list ends with NULL, and has at most 32 patterns.
@@ -351,8 +352,9 @@ typedef struct gfs_message {
   int64_t time_ms;      /* event: its time, since the Unix epoch */
   const char* kind;     /* event: its kind, such as "file.created" */
   const char* path;     /* event: its path, or "" if it has none. Job of a directory: the path of its file */
-  const char* position; /* event: its position in the cluster's log, such as "1:905:0". Consumed record: a UUID that is
-                         * the same in every attempt, which can serve as gfs_record.writer */
+  const char* position; /* event: its position in the cluster's log, such as "1:905:0". Live event: its unique id.
+                         * Consumed record: a UUID that is the same in every attempt, which can serve as
+                         * gfs_record.writer */
   uint64_t reserved[8];
 } gfs_message;
 
@@ -368,7 +370,7 @@ GFS_API void gfs_wake(gfs_stream* stream);
 GFS_API void gfs_stop(gfs_stream* stream);
 /* Acknowledges a consumed record or, on a watch with a cursor, this event and all earlier events. Acknowledgements of
  * records reach the cluster a few milliseconds later. A stream that waits through outages delivers acknowledgements when
- * the cluster is available again. */
+ * the cluster is available again. For a live event, this function does nothing. */
 GFS_API int gfs_done(gfs_stream* stream, const gfs_message* message);
 /* Reports that a consumed record has failed. It is redelivered after one second, or for gfs_consume_with() after the
  * growing delay. After its last attempt, the record is appended to the dead-letter file instead, exactly once. */

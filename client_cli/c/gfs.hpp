@@ -114,7 +114,7 @@ struct ConsumeOptions {
 struct WatchOptions {
   std::string start = {};
   std::vector<std::string> kinds = {};
-  int flags = 0;  // GFS_TO_END, GFS_REPORT_OUTAGES
+  int flags = 0;  // GFS_TO_END, GFS_REPORT_OUTAGES, GFS_LIVE
 };
 
 // These are the structs of gfs.h with the same names, but they own their strings.

@@ -256,7 +256,8 @@ class EventSource final : public Source {
       at_ = 0;
       if (events_.empty() && request_.to_end) co_return end_of_stream();
       // The cursor of a watch that matches few events must not lapse.
-      if (events_.empty() && unacknowledged_.empty() && filesystem_.executor().now() - moved_ >= kIdleCursor)
+      const bool only_live = std::ranges::all_of(events_, &bus::Event::is_live);
+      if (only_live && unacknowledged_.empty() && filesystem_.executor().now() - moved_ >= kIdleCursor)
         co_await move_cursor(subscriber_->at());
     }
     const bus::Event& event = events_[at_++];
@@ -266,12 +267,12 @@ class EventSource final : public Source {
     out.shown.time_ms = event.time_ms;
     out.kind = event.kind;
     out.path = event.path;
-    out.position = event.position().text();
+    out.position = event.identity();
     nlohmann::ordered_json json = client::event_json(event);
     if (!is_utf8(event.path)) json["path_base64"] = base64(event.path);
     if (!is_utf8(event.target)) json["target_base64"] = base64(event.target);
     out.text = json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
-    if (request_.subscription.cursor.empty()) co_return out;
+    if (request_.subscription.cursor.empty() || event.is_live()) co_return out;
     unacknowledged_.emplace(out.shown.id, event.position());
     if (unacknowledged_.size() > kGivenMax) unacknowledged_.erase(unacknowledged_.begin());
     co_return out;

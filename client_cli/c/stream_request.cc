@@ -14,6 +14,9 @@ using bus::GroupRules;
 using std::chrono::milliseconds;
 
 Result<> read_watch(const gfs_stream_options& options, client::Subscription& to) {
+  to.live = (options.flags & GFS_LIVE) != 0;
+  if (to.live && (options.flags & GFS_TO_END) != 0)
+    return fail(Code::invalid_argument, "a watch that ends after the existing events cannot have live events");
   if (options.start != nullptr) {
     if (Result<> start = client::parse_event_start(options.start, to.from, to.after); !start) return start;
   }
@@ -80,7 +83,7 @@ Result<> read_options(const void* given, StreamRequest& to) {
   if (Result<> known = copy_options(given, &options, sizeof options); !known) return known;
   const int accepted = GFS_REPORT_OUTAGES |
                        (to.kind == Kind::consume ? GFS_IGNORE_CASE | GFS_REMOVE_DONE | GFS_WITH_CONTENT : GFS_TO_END) |
-                       (to.kind == Kind::watch ? 0 : GFS_WAIT_FOR_FILE | GFS_REPORT_UNFRAMED);
+                       (to.kind == Kind::watch ? GFS_LIVE : GFS_WAIT_FOR_FILE | GFS_REPORT_UNFRAMED);
   if (Result<> known = check_flags(static_cast<int>(options.flags), accepted); !known) return known;
   if (options.reserved != 0) return fail(Code::invalid_argument, "the reserved field of the options must be 0");
   to.to_end = (options.flags & GFS_TO_END) != 0;

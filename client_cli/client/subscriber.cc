@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "base/log.h"
 #include "bus/codec/codec.h"
+#include "bus/messages/event_kinds.h"
 #include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::client {
@@ -57,16 +59,49 @@ Task<> Subscriber::begin() {
   begun_ = true;
 }
 
+// Like begin(), it finds "now" once.
+Task<> Subscriber::begin_live() {
+  if (!subscription_.live) {
+    const auto kind = std::ranges::find_if(subscription_.filter.kinds, bus::is_live_only_kind);
+    if (kind == subscription_.filter.kinds.end()) co_return;
+    co_await fail(Code::invalid_argument, "events of the kind {} are not in the log; watch with the option `live`",
+                  *kind);
+  }
+  if (!live_.empty()) co_return;
+  bus::ReadEvents ask{.from = bus::ReadFrom::now, .filter = subscription_.filter, .wait_ms = 0};
+  ask.live = bus::ReadEvents::kLiveFromNow;
+  const bus::ReadEvents::Reply now = co_await filesystem_.read_events(std::move(ask));
+  co_await note_live(now);
+}
+
+Result<> Subscriber::note_live(const bus::ReadEvents::Reply& reply) {
+  if (reply.live.empty()) {
+    return fail(Code::unknown_kind,
+                "the leading master is older than 0.7.0 and has no live events; upgrade all masters, or watch without "
+                "the option `live`");
+  }
+  live_ = reply.live;
+  if (reply.late_servers > std::exchange(late_servers_, reply.late_servers)) {
+    log::warn("live_events_late",
+              {{"servers", late_servers_},
+               {"why", "chunkservers older than 0.7.0 report appends up to a minute late; upgrade them"}});
+  }
+  return {};
+}
+
 Task<std::vector<bus::Event>> Subscriber::next(Duration wait) {
+  co_await begin_live();
   co_await begin();
   Executor& executor = filesystem_.executor();
   const Instant until = executor.now() + wait;
   while (true) {
     bus::ReadEvents ask{subscription_.from, subscription_.after, {}, subscription_.filter};
     ask.bytes = subscription_.bytes;
+    ask.live = live_;
     ask.wait_ms = static_cast<std::uint32_t>(to_ms(std::max(until - executor.now(), Duration::zero())));
     const bus::ReadEvents::Reply reply = co_await filesystem_.read_events(std::move(ask));
     std::vector<bus::Event> events = co_await events_of(reply);
+    if (subscription_.live) co_await note_live(reply);
     subscription_.from = bus::ReadFrom::position;
     subscription_.after = reply.next;
     // The master may answer without events before the time is over, to say how far it has searched.

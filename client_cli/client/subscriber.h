@@ -4,6 +4,9 @@
 // master or a pause of a day it simply asks again. With a cursor the master keeps the position, too, and the next
 // process continues after the events that this one acknowledged.
 //
+// Live events (Event::is_live) come between the logged ones if the subscription asks for them. They have no position, so
+// they affect neither at() nor the cursor.
+//
 // Used on the Filesystem's thread. The Filesystem outlives it.
 #pragma once
 
@@ -23,6 +26,7 @@ struct Subscription {
   std::string cursor;
   std::uint32_t bytes = 1 << 20;  // of events in one answer, at most; but always one event
   Duration wait = 5s;             // next() gives nothing if there was no event for this long; at most 30 s
+  bool live = false;              // next() also gives live events. It fails with unknown_kind if the master is too old
 };
 
 class Subscriber {
@@ -45,6 +49,9 @@ class Subscriber {
 
  private:
   Task<> begin();
+  Task<> begin_live();
+  // Notes where the live events continue.
+  Result<> note_live(const bus::ReadEvents::Reply& reply);
   // The path that the cursor belongs to.
   std::string path() const { return subscription_.filter.path.empty() ? "/" : subscription_.filter.path; }
 
@@ -52,6 +59,8 @@ class Subscriber {
   Subscription subscription_;
   std::uint64_t losses_;  // of appends, when it was created
   bool begun_ = false;
+  std::string live_;  // bus::ReadEvents::live
+  std::uint32_t late_servers_ = 0;
   bus::EventPosition acknowledged_;
 };
 

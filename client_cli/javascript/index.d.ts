@@ -303,6 +303,11 @@ export interface WatchOptions extends SubscriptionOptions {
   kinds?: string | readonly string[];
   /** Ends after the existing events. It implies `reportOutages`. */
   toEnd?: boolean;
+  /**
+   * Also delivers the events that are not in the log, such as "file.grown" right after an append. done() does nothing for
+   * them. It cannot be combined with `toEnd`.
+   */
+  live?: boolean;
 }
 
 export interface Snapshot {
@@ -484,7 +489,7 @@ export interface Event {
   /** The affected path, or "" if the event has none. */
   path: string;
   time: Date;
-  /** The position of the event in the cluster's log. */
+  /** The position of the event in the cluster's log, or the unique id of a live event. */
   position: string;
   /** All fields, as `gfs-cli --json watch` prints them. */
   fields: { [name: string]: unknown };

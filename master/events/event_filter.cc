@@ -21,13 +21,13 @@ bool matches_path(std::string_view wanted, const bus::Event& event) {
   return false;
 }
 
+}  // namespace
+
 bool matches_kind(const std::vector<std::string>& wanted, std::string_view kind) {
   return wanted.empty() || std::ranges::any_of(wanted, [kind](const std::string& one) {
            return one.ends_with('.') ? kind.starts_with(one) : kind == one;
          });
 }
-
-}  // namespace
 
 bool is_of_tree(std::string_view kind) {
   return kind == "dir.renamed" || kind == "dir.removed" || kind == "dir.restored" || kind == "snapshot.created" ||

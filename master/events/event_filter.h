@@ -12,6 +12,9 @@ namespace gfs::master {
 // can match nothing.
 Result<bus::EventFilter> normal(bus::EventFilter filter);
 
+// Whether a filter with these kinds selects `kind`.
+bool matches_kind(const std::vector<std::string>& wanted, std::string_view kind);
+
 // True for kinds of events that concern everything below their paths, too.
 bool is_of_tree(std::string_view kind);
 

@@ -55,6 +55,10 @@ EventService::Place::~Place() {
 
 void EventService::serve(bus::Endpoint& endpoint) {
   endpoint_ = &endpoint;
+  live_.on_released = [this](const bus::Event& event) {
+    wake(event);
+    if (!woken_.empty()) show_soon();
+  };
   endpoint.serve<&EventService::read>(*this);
   endpoint.serve<&EventService::set_cursor>(*this);
   endpoint.serve<&EventService::remove_cursor>(*this);
@@ -88,11 +92,13 @@ void EventService::publish(const bus::Event& event) {
 void EventService::notice(bus::Event event) {
   event.epoch = event.index = 0;
   event.time_ms = journal_.now();
+  event.machine = server_name(state_, event.server);
   publish(event);
+  if (live_.is_wanted(LiveEvents::Topic::notices)) live_.add(LiveEvents::Topic::notices, std::move(event));
 }
 
 void EventService::notice_of_chunk(std::string kind, ChunkHandle handle, ServerId server) {
-  const std::optional<Chunk> chunk = endpoint_->bus().heard() ? state_.chunks().find(handle) : std::nullopt;
+  const std::optional<Chunk> chunk = is_heard() ? state_.chunks().find(handle) : std::nullopt;
   if (!chunk) return;
   bus::Event event;
   event.kind = std::move(kind);
@@ -167,7 +173,7 @@ void EventService::wake(const bus::Event& event) {
 void EventService::wake(const bus::Event& event, const std::string& first, const std::string& last) {
   for (auto one = waiting_.lower_bound({first, 0}); one != waiting_.end() && one->first.first <= last;) {
     Waiting& waiting = *one->second;
-    if (!matches(waiting.filter, event)) {
+    if ((event.is_live() && !waiting.live) || !matches(waiting.filter, event)) {
       ++one;
       continue;
     }
@@ -177,11 +183,11 @@ void EventService::wake(const bus::Event& event, const std::string& first, const
   }
 }
 
-Task<> EventService::wait(const bus::EventFilter& filter, bus::EventPosition& at, Instant until) {
+Task<> EventService::wait(const bus::EventFilter& filter, bus::EventPosition& at, Instant until, bool live) {
   if (at < events_.last()) co_return;  // newer events have not been compared with the filter
   if (waiting_.size() >= settings_.waiting_max)
     co_await fail(Code::overloaded, "{} subscribers are already waiting for events", waiting_.size());
-  Waiting waiting{filter, at, {}};
+  Waiting waiting{filter, at, live, {}};
   Future<void> woken = waiting.woken.future();
   Place place{*this, {filter.path, ++last_place_}, 0};
   waiting_.emplace(place.key, &waiting);
@@ -280,9 +286,17 @@ bus::ReadEvents::Reply EventService::again(Answer& answer, bool may_pack) const 
 Task<bus::ReadEvents::Reply> EventService::read(bus::ReadEvents ask, bus::Caller caller) {
   const std::shared_ptr<const bus::Identity> sender = caller.sender;
   const bool limited = sender && !sender->path.empty();
-  if (limited) ask.lz4 = false;
+  if (limited || !ask.live.empty()) ask.lz4 = false;
   if (ask.from == bus::ReadFrom::cursor) co_await check_visible(state_.cursors(), ask.name, caller);
-  bus::ReadEvents::Reply reply = co_await read_all(std::move(ask), std::move(caller));
+  const Duration wanted = std::min<Duration>(std::chrono::milliseconds(ask.wait_ms), kWaitMax);
+  const Instant until = std::min(endpoint_->executor().now() + wanted, caller.deadline - kOnTheWay);
+  ask.bytes = std::min<std::uint32_t>(ask.bytes, kBytesMax);
+  ask.filter = co_await normal(std::move(ask.filter));
+  const std::size_t bytes = ask.bytes;
+  std::optional<LiveEvents::Reader> live;
+  if (!ask.live.empty()) live = co_await live_.begin(ask.live, ask.filter, until);
+  bus::ReadEvents::Reply reply = co_await read_logged(std::move(ask), until, live ? &*live : nullptr);
+  if (live) append_live(*live, bytes, reply);
   if (!limited || reply.count == 0) co_return reply;
   bus::EventList list = co_await bus::decode<bus::EventList>(reply.payload);
   for (bus::Event& event : list.events) hide_outside(sender->path, event);
@@ -290,12 +304,23 @@ Task<bus::ReadEvents::Reply> EventService::read(bus::ReadEvents ask, bus::Caller
   co_return reply;
 }
 
-Task<bus::ReadEvents::Reply> EventService::read_all(bus::ReadEvents ask, bus::Caller caller) {
+void EventService::append_live(LiveEvents::Reader& reader, std::size_t bytes, bus::ReadEvents::Reply& reply) const {
+  std::string events(reply.count == 0 ? "" : reply.payload.view().substr(list_header(0).size()));
+  while (const Bytes* event = live_.peek(reader, reply.next)) {
+    if (reply.count == kEventsMax || (reply.count > 0 && events.size() + event->size() > bytes)) break;
+    events += event->view();
+    ++reply.count;
+    ++reader.after;
+  }
+  if (reply.count > 0) reply.payload = Bytes::of(list_header(reply.count) + events);
+  reply.live = live_.id_of(reader.after);
+  reply.late_servers = live_.late_servers;
+}
+
+Task<bus::ReadEvents::Reply> EventService::read_logged(bus::ReadEvents ask, Instant until, LiveEvents::Reader* live) {
   Executor& executor = endpoint_->executor();
-  const Duration wanted = std::min<Duration>(std::chrono::milliseconds(ask.wait_ms), kWaitMax);
-  const Instant until = std::min(executor.now() + wanted, caller.deadline - kOnTheWay);
-  const std::size_t bytes = std::min<std::size_t>(ask.bytes, kBytesMax);
-  const bus::EventFilter filter = co_await normal(std::move(ask.filter));
+  const std::size_t bytes = ask.bytes;
+  const bus::EventFilter& filter = ask.filter;
   Found found;
   found.at = co_await begin_of(ask.from, ask.after, ask.name);
   if (found.at < shown_) ++counted.backfills;
@@ -311,12 +336,12 @@ Task<bus::ReadEvents::Reply> EventService::read_all(bus::ReadEvents ask, bus::Ca
       take(*block, filter, bytes, found);
       ++blocks;
       if (!found.full && found.at < shown_) co_await executor.sleep(Duration::zero());  // a turn for other tasks
-    } else if (!nothing) {
+    } else if (!nothing || (live != nullptr && live_.peek(*live, found.at) != nullptr)) {
       break;
     } else if (found.at < events_.last()) {
       co_await shown(until);
     } else if (executor.now() < until) {
-      co_await wait(filter, found.at, until);
+      co_await wait(filter, found.at, until, live != nullptr);
     } else {
       break;
     }

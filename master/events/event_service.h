@@ -20,6 +20,7 @@
 #include "bus/endpoint.h"
 #include "bus/messages/events.h"
 #include "master/events/event_log.h"
+#include "master/events/live_events.h"
 #include "master/journal/journal.h"
 
 namespace gfs::master {
@@ -32,8 +33,13 @@ class EventService {
     Duration gather_max = 20ms;      // ... and its limit under load
   };
 
-  EventService(const MasterState& state, Journal& journal, EventLog& events, Settings settings)
-      : state_(state), journal_(journal), events_(events), settings_(std::move(settings)), noted_(events.last()) {}
+  EventService(const MasterState& state, Journal& journal, EventLog& events, LiveEvents& live, Settings settings)
+      : state_(state),
+        journal_(journal),
+        events_(events),
+        live_(live),
+        settings_(std::move(settings)),
+        noted_(events.last()) {}
   ~EventService() {
     if (showing_ != 0) endpoint_->executor().cancel(showing_);
   }
@@ -44,13 +50,11 @@ class EventService {
 
   // These events were just added to the event log.
   void note(const std::vector<bus::Event>& events);
-  // Publishes something that is not in the log. Subscribers that read the events do not get it.
+  // Publishes something that is not in the log. Subscribers of live events get it too.
   void notice(bus::Event event);
   void notice_of_chunk(std::string kind, ChunkHandle handle, ServerId server = {});
 
   Task<bus::ReadEvents::Reply> read(bus::ReadEvents ask, bus::Caller caller);
-  // As every subscriber may see them.
-  Task<bus::ReadEvents::Reply> read_all(bus::ReadEvents ask, bus::Caller caller);
   Task<bus::SetCursor::Reply> set_cursor(bus::SetCursor ask, bus::Caller caller);
   Task<bus::Done> remove_cursor(bus::RemoveCursor ask, bus::Caller caller);
   Task<bus::ListCursors::Reply> list_cursors(bus::ListCursors ask, bus::Caller caller);
@@ -62,6 +66,7 @@ class EventService {
   struct Waiting {
     const bus::EventFilter& filter;
     bus::EventPosition& at;  // everything up to here was compared
+    bool live = false;       // live events wake it too
     Promise<void> woken;
   };
   using Key = std::pair<std::string, std::uint64_t>;  // the wanted path, and a unique number
@@ -88,11 +93,15 @@ class EventService {
     Bytes packed;  // the compressed payload, once a caller could use it
   };
 
+  // The logged events, as every subscriber may see them. It stops waiting when `live`, which may be null, has an event.
+  Task<bus::ReadEvents::Reply> read_logged(bus::ReadEvents ask, Instant until, LiveEvents::Reader* live);
+  void append_live(LiveEvents::Reader& reader, std::size_t bytes, bus::ReadEvents::Reply& reply) const;
+  bool is_heard() const { return endpoint_->bus().heard() || live_.is_wanted(LiveEvents::Topic::notices); }
   Result<bus::EventPosition> begin_of(bus::ReadFrom from, const bus::EventPosition& given,
                                       const std::string& name) const;
   Result<> check_kept(const bus::EventPosition& at) const;
   void take(const EventBlock& block, const bus::EventFilter& filter, std::size_t bytes, Found& found) const;
-  Task<> wait(const bus::EventFilter& filter, bus::EventPosition& at, Instant until);
+  Task<> wait(const bus::EventFilter& filter, bus::EventPosition& at, Instant until, bool live);
   Answer* answer_for(const bus::EventPosition& after, const bus::EventFilter& filter, std::size_t bytes);
   bus::ReadEvents::Reply again(Answer& answer, bool may_pack) const;
   // Waits until the newest events are shown to all subscribers.
@@ -108,6 +117,7 @@ class EventService {
   const MasterState& state_;
   Journal& journal_;
   EventLog& events_;
+  LiveEvents& live_;
   const Settings settings_;
   bus::Endpoint* endpoint_ = nullptr;
 

@@ -19,6 +19,11 @@ bool is_of_name(std::string_view kind) {
 
 }  // namespace
 
+std::string server_name(const MasterState& state, ServerId server) {
+  const auto found = state.servers().find(server);
+  return found == state.servers().end() ? std::string() : found->second.name;
+}
+
 void EventBuilder::before(const Op& op) {
   before_ = {};
   by_ = op.header.by;
@@ -45,6 +50,7 @@ void EventBuilder::after(const Op& op, const Decision& decision, std::vector<bus
   complete_events(reported);
   for (std::size_t i = first; i < events_.size(); ++i) {
     events_[i].sub = static_cast<std::uint32_t>(i - first);
+    if (events_[i].machine.empty()) events_[i].machine = server_name(state_, events_[i].server);
     for (std::string* path : {&events_[i].path, &events_[i].target}) {
       if (path->size() > kPathMax && path->starts_with('/')) *path = shorten_path(*path);
     }

@@ -47,6 +47,7 @@ class EventBuilder final : public StateObserver {
     bool changes = false;          // the op changes something
     std::size_t path_existed = 0;  // bytes of the path that existed
     std::vector<InodeId> files;    // that the op affects
+    std::string machine;           // of a server that the op removes
   };
 
   Before& earlier() { return before_; }
@@ -84,5 +85,8 @@ class EventBuilder final : public StateObserver {
   std::string by_;              // who made the change
   std::vector<bus::Event> events_;
 };
+
+// The name of a chunkserver's machine, for Event::machine. Empty if the server is unknown.
+std::string server_name(const MasterState& state, ServerId server);
 
 }  // namespace gfs::master

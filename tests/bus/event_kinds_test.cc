@@ -1,4 +1,4 @@
-// The list of event kinds matches the events in tests/compat/surface.txt, except for notices.
+// The list of event kinds matches the events in tests/compat/surface.txt, except for notices and live events.
 #include "bus/messages/event_kinds.h"
 
 #include <gmock/gmock.h>
@@ -12,8 +12,8 @@ namespace gfs::bus {
 namespace {
 
 TEST(EventKinds, AreThoseThatTheMasterGives) {
-  const std::set<std::string> notices{"chunk.grown", "chunk.replica_corrupt", "chunk.under_replicated", "chunk.whole",
-                                      "head",        "server.suspect"};
+  std::set<std::string_view> notices{"chunk.grown", "head"};
+  notices.insert(kLiveEventKinds.begin(), kLiveEventKinds.end());
   std::ifstream surface(GFS_SOURCE_DIR "/tests/compat/surface.txt");
   std::vector<std::string> kinds;
   for (std::string line; std::getline(surface, line);) {

@@ -229,6 +229,11 @@ void watches_start_anywhere(gfs::Client& gfs) {
   FAILS(GFS_NOT_FOUND, gfs.cursor_remove("stored"));
   FAILS(GFS_INVALID_ARGUMENT, gfs.cursor_set("stored", "yesterday"));
   FAILS(GFS_INVALID_ARGUMENT, gfs.watch("/watched", "", {"", {"file.deleted"}}));
+
+  gfs::Stream live = gfs.watch("/watched", "", {"", {"file.grown"}, GFS_LIVE});
+  gfs.append("/watched/log", "x");
+  const gfs::Message grown = live.next().value();
+  CHECK(grown.path == "/watched/log" && grown.position.find(':') == std::string::npos);
 }
 
 void cluster_is_described(gfs::Client& gfs) {

@@ -279,7 +279,7 @@ export class Client {
     return this.#subscribe("consume", given, signal, withoutPattern);
   }
   watch(path = "/", options = undefined) {
-    const { cursor, signal, ...rest } = optionsOf(options, ["cursor", "start", "kinds", "toEnd", ...OF_STREAMS]);
+    const { cursor, signal, ...rest } = optionsOf(options, ["cursor", "start", "kinds", "toEnd", "live", ...OF_STREAMS]);
     const other = cursor === undefined ? null : pathOf(cursor, "cursor");
     return this.#subscribe("watch", { path: pathOf(path), other, from: streamOptionsOf(rest) }, signal);
   }

@@ -73,7 +73,7 @@ export const CALLS = {
 export const FLAGS = {
   ...{ noFollow: 1, noReplace: 2, parents: 4, update: 8, delete: 16 },
   ...{ toEnd: 32, waitForFile: 64, reportOutages: 128, reportUnframed: 256 },
-  ...{ ignoreCase: 512, remove: 1024, content: 2048 },
+  ...{ ignoreCase: 512, remove: 1024, content: 2048, live: 4096 },
 };
 
 // The structs that calls take in `from`.

@@ -159,9 +159,9 @@ class AsyncClient(Connection, Operations):
 
     def watch(self, path: Path = "/", cursor: str | None = None, *, start: str = "now",
               kinds: str | Iterable[str] | None = None, to_end: bool = False,
-              report_outages: bool = False) -> OpeningStream[Event]:
+              report_outages: bool = False, live: bool = False) -> OpeningStream[Event]:
         """Open a stream of the events at or below `path`. See Client.watch()."""
-        return self._stream(subscriptions.watch(path, cursor, start, kinds, to_end, report_outages))
+        return self._stream(subscriptions.watch(path, cursor, start, kinds, to_end, report_outages, live))
 
     def _stream(self, request: Request[Inbox[Message]]) -> OpeningStream[Message]:
 

@@ -264,7 +264,7 @@ class Client(Connection):
 
     def watch(self, path: Path = "/", cursor: str | None = None, *, start: str = "now",
               kinds: str | Iterable[str] | None = None, to_end: bool = False,
-              report_outages: bool = False) -> Stream[Event]:
+              report_outages: bool = False, live: bool = False) -> Stream[Event]:
         """Return a stream of the events at or below `path`.
 
         cursor  A name under which the cluster stores the position acknowledged with done(), so that a later watch
@@ -272,10 +272,12 @@ class Client(Connection):
                 using it for another raises FileExistsError.
         start   "now", "beginning", or the `position` of the event after which to start.
         kinds   The kinds to deliver, such as "file.created", or families, such as "chunk.". The default is all kinds.
+        live    Also deliver the events that are not in the log, such as "file.grown" right after an append. Their
+                `position` is a unique id, and done() does nothing for them. It cannot be combined with `to_end`.
 
         See follow() for `to_end` and `report_outages`.
         """
-        return Stream(wait(self._use(), subscriptions.watch(path, cursor, start, kinds, to_end, report_outages)))
+        return Stream(wait(self._use(), subscriptions.watch(path, cursor, start, kinds, to_end, report_outages, live)))
 
     # ---- Snapshots, policies and the cluster
 

@@ -13,7 +13,7 @@ NAME = "libgfs.so.0"
 BUNDLED = os.path.join(os.path.dirname(__file__), "libs", NAME)  # only the wheel has it
 
 NO_FOLLOW, NO_REPLACE, PARENTS, UPDATE, DELETE, TO_END, WAIT_FOR_FILE, REPORT_OUTAGES = (1 << bit for bit in range(8))
-REPORT_UNFRAMED, IGNORE_CASE, REMOVE_DONE, WITH_CONTENT = (1 << bit for bit in range(8, 12))
+REPORT_UNFRAMED, IGNORE_CASE, REMOVE_DONE, WITH_CONTENT, LIVE = (1 << bit for bit in range(8, 13))
 
 
 class Function(enum.IntEnum):

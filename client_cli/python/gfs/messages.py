@@ -43,7 +43,7 @@ class Event:
     kind: str  # "file.created"
     path: str  # "" if the event has no path
     time: float  # seconds since 1970
-    position: str  # the position in the cluster's log
+    position: str  # the position in the cluster's log, or the unique id of a live event
     fields: dict[str, Any]  # all fields, as gfs-cli watch --json prints them
     id: int = field(default=0, repr=False)
 

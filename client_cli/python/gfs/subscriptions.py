@@ -7,8 +7,8 @@ from typing import Any, Iterable
 from .arguments import Path, encoded, flags_of, given, milliseconds_of, number_of, path_of, text_of
 from .calls import Handle
 from .completions import Request
-from .library import (IGNORE_CASE, REMOVE_DONE, REPORT_OUTAGES, REPORT_UNFRAMED, TO_END, WAIT_FOR_FILE, WITH_CONTENT,
-                      Function)
+from .library import (IGNORE_CASE, LIVE, REMOVE_DONE, REPORT_OUTAGES, REPORT_UNFRAMED, TO_END, WAIT_FOR_FILE,
+                      WITH_CONTENT, Function)
 from .messages import Event, Inbox, Record, event_of, record_of
 from .structs import CResult, CStreamOptions
 
@@ -67,12 +67,12 @@ def consume(path: Path, group: str, dead_letter: Path | None, max_tries: int | N
 
 
 def watch(path: Path, cursor: str | None, start: str, kinds: str | Iterable[str] | None, to_end: bool,
-          report_outages: bool) -> Request[Inbox[Event]]:
+          report_outages: bool, live: bool) -> Request[Inbox[Event]]:
     name = path_of(path)
     listed = kinds if kinds is None or isinstance(kinds, str) else ",".join(kinds)
     if listed == "":
         raise ValueError("kinds is empty: name at least one kind, or pass None for all kinds")
     options = options_of(start=encoded(start), kinds=given(listed),
-                         flags=flags_of((TO_END, to_end), (REPORT_OUTAGES, report_outages)))
+                         flags=flags_of((TO_END, to_end), (REPORT_OUTAGES, report_outages), (LIVE, live)))
     return Request(Function.WATCH_WITH, lambda result: Inbox(f"watch {text_of(name)}", event_of, handle_of(result)),
                    name, given(cursor), data=options)

@@ -88,8 +88,14 @@ Decision apply_op(StateUpdate& update, const ForgetServerOp& op) {
   return {};
 }
 
+void remember(EventBuilder& events, const ForgetServerOp& op) {
+  events.earlier().machine = server_name(events.state(), op.server);
+}
+
 void report(EventBuilder& events, const ForgetServerOp& op, const Decision&) {
-  events.add("server.forgotten").server = op.server;
+  bus::Event& event = events.add("server.forgotten");
+  event.server = op.server;
+  event.machine = events.earlier().machine;
 }
 
 // The one that was noted last is at the end.

@@ -53,6 +53,7 @@ struct ForgetServerOp {
 };
 Result<> precheck(const MasterState& state, const ForgetServerOp& op);
 Decision apply_op(StateUpdate& update, const ForgetServerOp& op);
+void remember(EventBuilder& events, const ForgetServerOp& op);
 void report(EventBuilder& events, const ForgetServerOp& op, const Decision& decision);
 
 // How far a server's disk has come, as the master heard it (bus::DiskProgress). Decides nothing: a disk that has less at

@@ -127,6 +127,16 @@ for await (const event of gfs.watch("/s", { cursor: "me" })) {
   break;
 }
 
+// A live event reports an append.
+const live = gfs.watch("/s", { kinds: "file.grown", live: true });
+await live.ready();
+await gfs.append("/s/live", "x");
+for await (const event of live) {
+  if (event.path !== "/s/live") continue;
+  assert.deepEqual([event.fields.index, event.position], [0, event.fields.id]);
+  break;
+}
+
 // close() ends the loops.
 setTimeout(() => gfs.close(), 200);
 for await (const record of gfs.follow("/s/more")) assert(record);

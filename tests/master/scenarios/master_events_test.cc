@@ -295,5 +295,12 @@ TEST_F(MasterEventsTest, ServersThatAreLostAndComeBackAreInTheLog) {
       << "a restart of the master makes no event";
 }
 
+// The fake servers do not know the request for growth.
+TEST_F(MasterEventsTest, LiveSubscribersLearnOfOlderChunkservers) {
+  add_servers(2);
+  const ReadEvents ask{.from = ReadFrom::now, .wait_ms = 1000, .live = "now"};
+  EXPECT_EQ(call(ask).value().late_servers, 2u);
+}
+
 }  // namespace
 }  // namespace gfs::master

@@ -25,6 +25,7 @@ std::string details(const Output& out, const ServerNames& names, const bus::Even
   if (event.size != 0) say(fmt::format("size {}", event.size));
   if (event.replicas != 0) say(fmt::format("replicas {}", event.replicas));
   if (!event.server.nil()) say("server " + names.of(event.server));
+  if (event.server.nil() && !event.machine.empty()) say(out.name(event.machine));
   if (!event.address.empty()) say(out.name(event.address));
   if (!event.by.empty()) say("by " + out.name(event.by));
   if (!event.reason.empty()) say("(" + out.name(event.reason) + ")");
@@ -40,7 +41,7 @@ void print_event(Output& out, const ServerNames& names, const bus::Event& event)
     out.line(fmt::format("{}  {:<20} {}  {}", out.colored(Output::Color::faint, clock_text(event.time_ms)), event.kind,
                          out.name(event.path), out.colored(Output::Color::faint, details(out, names, event))));
   } else {
-    out.line(fmt::format("{}\t{}\t{}\t{}\t{}", event.position().text(), event.time_ms, event.kind, event.path,
+    out.line(fmt::format("{}\t{}\t{}\t{}\t{}", event.identity(), event.time_ms, event.kind, event.path,
                          details(out, names, event)));
   }
 }

@@ -58,6 +58,7 @@ Result<> move_cursor(Watching& watching, Duration interval) {
 }
 
 void mark_done(Watching& watching, const bus::Event& event) {
+  if (event.is_live()) return;
   watching.done = event.position();
   watching.behind = !watching.subscription.cursor.empty();
 }
@@ -69,7 +70,7 @@ Result<> print(Watching& watching, const Events& events, std::uint64_t& count) {
   for (std::size_t i = 0; i < printed; ++i) print_event(watching.session.out(), names, events[i]);
   count -= printed;
   Result<> written = watching.session.out().flush();
-  if (written) mark_done(watching, events[printed - 1]);
+  for (std::size_t i = 0; written && i < printed; ++i) mark_done(watching, events[i]);
   return written;
 }
 
@@ -147,6 +148,7 @@ Result<int> run_watch(Session& session, const Arguments& arguments) {
     wanted.filter.kinds.push_back(arguments.value("kind"));
   }
   wanted.cursor = arguments.value("name");
+  wanted.live = arguments.has("live");
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   Result<> from = parse_from(session, arguments.value("from", "now"), wanted.from, wanted.after);
@@ -194,6 +196,7 @@ const Command kWatch{
                  "start now (the default), at the beginning, or after a position that watch printed"},
                 {0, "name", "CURSOR", "store the position on the master under this name"},
                 {0, "kind", "KIND", "show only one kind (chunk.sealed) or one family of kinds (chunk.)"},
+                {0, "live", "", "add events that are not in the log: appends at once, health and the leader"},
                 {'n', "count", "N", "exit after N events"},
                 {0, "exec", "CMD", "pass each event to this command, run with sh -c"},
                 {0, "dead", "PATH", "with --exec: dead-letter file for events that fail too often"},

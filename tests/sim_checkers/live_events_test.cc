@@ -1,0 +1,126 @@
+// What live events cost, and how they degrade. The simulation of live events checks them under faults.
+#include "bus/messages/cluster/chunk_growth.h"
+#include "client_cli/client/subscriber.h"
+#include "tests/sim_checkers/cluster_fixture.h"
+
+namespace gfs::sim {
+namespace {
+
+struct LiveSubscriber : ClusterTest {
+  LiveSubscriber() {
+    start(3);
+    appender = world.run(filesystem->open_appender("/log"), 60s).value();
+    append();
+    network.set_message_faults([this](const std::string&, const std::string&, const bus::Frames& frames) {
+      const Result<bus::Envelope> header = bus::decode<bus::Envelope>(frames.envelope);
+      if (header) ++sent[header->kind];
+      return bus::SimNetwork::Odds{};
+    });
+  }
+  ~LiveSubscriber() override { network.set_message_faults({}); }
+
+  void append() { ASSERT_TRUE(world.run(appender->append(Bytes::of(std::string(10, 'x'))), 60s)); }
+  void subscribe() {
+    subscriber.emplace(*filesystem, client::Subscription{.filter = {.kinds = {"file."}}, .live = true});
+    ASSERT_TRUE(world.run(subscriber->next(0s), 60s));
+    world.run_for(100ms);
+    ASSERT_TRUE(world.run(subscriber->next(0s), 60s));
+  }
+  // The next events, as "kind path size".
+  std::vector<std::string> next() {
+    std::vector<std::string> texts;
+    const std::vector<bus::Event> events = world.run(subscriber->next(100ms), 60s).value();
+    for (const bus::Event& one : events)
+      texts.push_back(fmt::format("{}{} {} {}", one.is_live() ? "live " : "", one.kind, one.path, one.size));
+    return texts;
+  }
+  std::uint64_t log_index() { return world.run(filesystem->status(), 60s).value().index; }
+
+  std::shared_ptr<client::Appender> appender;
+  std::optional<client::Subscriber> subscriber;
+  std::map<std::string, int, std::less<>> sent;
+};
+
+using Texts = std::vector<std::string>;
+
+TEST_F(LiveSubscriber, CostsNoLogEntryAndNoSync) {
+  subscribe();
+  const std::uint64_t before = log_index();
+  const bus::EventPosition position = subscriber->at();
+  for (int size = 20; size <= 100; size += 10) {
+    append();
+    EXPECT_EQ(next(), Texts{fmt::format("live file.grown /log {}", size)});
+  }
+  EXPECT_EQ(log_index(), before);
+  EXPECT_EQ(subscriber->at(), position);
+  EXPECT_FALSE(sent.contains(bus::SyncChunk::kind));
+}
+
+TEST_F(LiveSubscriber, NothingIsSentWhileNobodyListens) {
+  append();
+  world.run_for(5s);
+  EXPECT_FALSE(sent.contains(bus::AwaitGrowth::kind));
+  subscribe();
+  EXPECT_TRUE(sent.contains(bus::AwaitGrowth::kind));
+  world.run_for(12s);
+  sent.clear();
+  append();
+  world.run_for(5s);
+  EXPECT_FALSE(sent.contains(bus::AwaitGrowth::kind));
+}
+
+TEST_F(LiveSubscriber, ASlowOneGetsOnlyTheLastSize) {
+  subscribe();
+  for (int i = 0; i < 99; ++i) append();
+  world.run_for(100ms);
+  EXPECT_EQ(next(), Texts{"live file.grown /log 1000"});
+}
+
+TEST_F(LiveSubscriber, TheSizeFollowsARenameAndEndsWithATruncation) {
+  subscribe();
+  append();
+  world.run_for(100ms);
+  ASSERT_TRUE(world.run(filesystem->rename("/log", "/moved"), 60s));
+  world.run_for(100ms);
+  EXPECT_EQ(next(), (Texts{"file.renamed /log 0", "live file.grown /moved 20"}));
+  append();
+  ASSERT_TRUE(world.run(filesystem->truncate("/moved", 5), 60s));
+  world.run_for(100ms);
+  EXPECT_EQ(next(), Texts{"file.truncated /moved 5"});
+}
+
+struct MasterWithoutLiveEvents {
+  Task<bus::Hello::Reply> hello(bus::Hello /*ask*/, bus::Caller /*caller*/) {
+    co_return bus::Hello::Reply{cluster, "gfs-master 0.6.0", 64 << 20};
+  }
+  Task<bus::ReadEvents::Reply> read(bus::ReadEvents /*ask*/, bus::Caller /*caller*/) { co_return reply; }
+  ClusterId cluster;
+  bus::ReadEvents::Reply reply{};
+};
+
+TEST_F(LiveSubscriber, AnOlderMasterIsAnError) {
+  bus::SimBus old_bus(network, node, "old");
+  bus::SimBus client_bus(network, node, "client1");
+  MasterWithoutLiveEvents old{ClusterId::random(random)};
+  bus::Endpoint endpoint(node, random, old_bus, {.role = bus::kMaster, .program = "gfs-master 0.6.0"});
+  endpoint.set_cluster(old.cluster);
+  endpoint.serve<&MasterWithoutLiveEvents::hello>(old);
+  endpoint.serve<&MasterWithoutLiveEvents::read>(old);
+  client::Settings settings;
+  settings.master = "tcp://old:7500";
+  ASSERT_TRUE(old_bus.listen({settings.master, {}, {}}));
+  client::Filesystem client(node, random, client_bus, settings);
+  EXPECT_TRUE(world.run(client::Subscriber(client, {}).next(0s), 60s));
+  const auto live = world.run(client::Subscriber(client, {.live = true}).next(0s), 60s);
+  EXPECT_EQ(live.error().code, Code::unknown_kind);
+}
+
+TEST_F(LiveSubscriber, AMalformedPositionIsRejected) {
+  for (const char* live : {"yes", "-", "12-", "12-3x"}) {
+    const bus::ReadEvents ask{.from = bus::ReadFrom::now, .wait_ms = 0, .live = live};
+    EXPECT_EQ(world.run(filesystem->read_events(ask), 60s).error().code, Code::invalid_argument) << live;
+  }
+}
+
+}  // namespace
+}  // namespace gfs::sim
