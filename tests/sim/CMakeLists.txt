@@ -46,6 +46,9 @@ set_tests_properties(sim_guarantees sim_versions PROPERTIES TIMEOUT 600)
 add_test(NAME sim_full_disks COMMAND gfs-sim --full-disks --seed 1 --seeds 3 --minutes 1)
 set_tests_properties(sim_full_disks PROPERTIES TIMEOUT 600)
 
+add_test(NAME sim_live COMMAND gfs-sim --live --seed 1 --seeds 12 --minutes 1)
+set_tests_properties(sim_live PROPERTIES TIMEOUT 600)
+
 add_test(NAME sim_load COMMAND gfs-sim --load --seed 1 --seeds 10)
 set_tests_properties(sim_load PROPERTIES TIMEOUT 600)
 
@@ -82,10 +85,12 @@ foreach(mutant skip_log_sync apply_without_serial_check acknowledge_before_secon
     PASS_REGULAR_EXPRESSION "checker (durability|replicas|names|serials|recovery|append|primaries|events): ")
 endforeach()
 
-# The same for each checker of the site simulation, for three of the mount simulation, for S3 objects and for fetches.
+# The same for each checker of the site simulation, for three of the mount simulation, for S3 objects, for fetches
+# and for live events.
 foreach(pair key_watch_first_master:availability group_ignores_newer_epoch:cluster lagging_follower_is_spare:health
     higher_term_is_ahead:durability removed_master_trusted:keys mount_skips_recall:locks mount_forgets_keep:posix
-    mount_caches_overtaken_reply:caches condition_in_gateway:objects second_fetch_trusts_position:fetch)
+    mount_caches_overtaken_reply:caches condition_in_gateway:objects second_fetch_trusts_position:fetch
+    lost_growth_not_repeated:live live_events_of_all_paths:scope)
   string(REPLACE ":" ";" pair ${pair})
   list(GET pair 0 mutant)
   list(GET pair 1 checker)

@@ -7,6 +7,7 @@
 //   gfs-sim --mount --seed N --minutes M [the same options as the first form, except --masters]
 //   gfs-sim --guarantees --seed N --minutes M [the same options as the first form, except --faults and --masters]
 //   gfs-sim --full-disks [--incidents LIST] --seed N --minutes M [the same options as --guarantees]
+//   gfs-sim --live --seed N --minutes M [--seeds K] [--jobs J] [--hardware fast|slow] [--mutant NAME] [--verbose]
 //   gfs-sim --load [--traits LIST] --seed N [--seeds K] [--jobs J] [--keys on|off] [--mutant NAME] [--verbose]
 //   gfs-sim --matrix [--cells PATTERN] [--sample N] [--seed N] [--jobs J] [--mutant NAME] [--verbose]
 //   gfs-sim --liveness [--servers N] --seed N --minutes M [--seeds K] [--jobs J] [--faults LIST|none]
@@ -32,6 +33,7 @@
 #include "tests/sim/full_disks/full_disks_run.h"
 #include "tests/sim/full_disks/incidents.h"
 #include "tests/sim/guarantees/guarantees_run.h"
+#include "tests/sim/live/live_run.h"
 #include "tests/sim/load/load_plan.h"
 #include "tests/sim/load/load_run.h"
 #include "tests/sim/matrix/directed.h"
@@ -62,6 +64,7 @@ struct Options {
   bool mirror = false, deletion = false;
   bool mount = false;
   bool guarantees = false;
+  bool live = false;
   bool load = false;
   bool full_disks = false;
   std::vector<std::string> incidents;
@@ -95,6 +98,7 @@ std::string replay_of(const Options& options, std::uint64_t seed) {
   }
   std::string deployment = options.site ? " --site" : options.mirror ? " --mirror" : options.mount ? " --mount" : "";
   if (options.guarantees) deployment = " --guarantees";
+  if (options.live) deployment = " --live";
   if (options.load) deployment = " --load";
   if (options.full_disks) deployment = " --full-disks";
   if (!options.incidents.empty()) deployment += fmt::format(" --incidents {}", fmt::join(options.incidents, ","));
@@ -134,7 +138,7 @@ gfs::sim::Deployment deployment_of(const Options& options) {
   if (options.mount) fixed.site = false;
   if (options.guarantees) fixed.site = true;
   if (options.load) fixed.keys = true;
-  fixed.finite = options.mutant.empty() && !options.mirror && !options.mount && !options.guarantees;
+  fixed.finite = options.mutant.empty() && !options.mirror && !options.mount && !options.guarantees && !options.live;
   if (options.full_disks) fixed = {.site = true, .keys = fixed.keys, .slow = false};
   if (!options.keys.empty()) fixed.keys = options.keys == "on";
   if (!options.hardware.empty()) fixed.slow = options.hardware == "slow";
@@ -155,6 +159,7 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
   plan.load = options.load;
   plan.full_disks = options.full_disks;
   if (options.deletion) plan.procedures = {"deletion"};
+  if (options.live) plan.procedures = {"live"};
   if (options.aging) plan.procedures = {"aging"};
   if (options.objects) plan.procedures = {"objects"};
   if (options.versions) plan.procedures = {"versions"};
@@ -169,6 +174,7 @@ gfs::sim::SeedResult run_one(const Options& options, const std::set<std::string>
                             : plan.full_disks                      ? gfs::sim::full_disks::run(plan)
                             : plan.matrix                          ? gfs::sim::matrix::run_directed(plan)
                             : plan.procedures.contains("deletion") ? gfs::sim::run_deletion(plan)
+                            : plan.procedures.contains("live")     ? gfs::sim::run_live(plan)
                             : plan.mirror                          ? gfs::sim::run_mirror(plan)
                             : plan.mount                           ? gfs::sim::run_mount(plan)
                             : plan.guarantees                      ? gfs::sim::guarantees::run(plan)
@@ -291,6 +297,9 @@ int main(int argc, char** argv) {
       ->delimiter(',')
       ->check(CLI::IsMember(gfs::sim::full_disks::incident_names()))
       ->needs("--full-disks");
+  app.add_flag("--live", options.live, "Run only the simulation of live events: subscribers follow growing files")
+      ->excludes("--site", "--mirror", "--mount", "--guarantees", "--load", "--full-disks", "--faults", "--masters",
+                 "--keys");
   app.add_flag("--keep-going", options.keep_going, "Continue after a seed that fails a checker");
   app.add_option("--mutant", options.mutant, "A deliberate bug to switch on")->check([](const std::string& name) {
     return gfs::sim::find_mutant(name) != nullptr ? "" : name + " is not one of --list-mutants";

@@ -78,6 +78,7 @@ void fetching(Plan& plan) {
   plan.procedures = {"mirrors", "restore"};
 }
 void deleting(Plan& plan) { mirror_with(plan, "deletion"); }
+void listening(Plan& plan) { plan.procedures = {"live"}; }
 void expiring(Plan& plan) { guarantees_with(plan, "expiry"); }
 void storing_objects(Plan& plan) { guarantees_with(plan, "objects"); }
 
@@ -315,6 +316,18 @@ const std::vector<Mutant>& mutants() {
        "a subscriber that returns in the middle of an entry's events misses the rest", "I34", kRepeats},
       {"events_by_old_names", kMaster, "a move into a directory is not an event of that directory", "I34", kRepeats,
        naming},
+      {"lost_growth_not_repeated",
+       kServer,
+       "the lengths in a lost reply never reach live subscribers",
+       "-",
+       {},
+       listening},
+      {"live_events_of_all_paths",
+       kMaster,
+       "a restricted key gets the live events of other directories",
+       "-",
+       {},
+       listening},
       {"retry_with_new_id", kClient, "a repeated request gets a new id", "I08", kRepeats},
       {"quorum_acknowledges", kServer, "the primary answers when one secondary has the bytes", "I08", kCrashes,
        restless},
