@@ -65,16 +65,20 @@ def start_queue(name: str, workers: int) -> "queue.SimpleQueue[bytes]":
     return received
 
 
+def start_nodes(daemons: Daemons) -> None:
+    routes = ",".join(f"nats://127.0.0.1:{6222 + node}" for node in range(3))
+    for node in range(3):
+        daemons.start(f"nats-{node}", ["nats-server", "--jetstream", "--store_dir", f"store-{node}", "--name",
+                                       f"n{node}", "--addr", "127.0.0.1", "--port", 4222 + node, "--cluster_name",
+                                       "bench", "--cluster", f"nats://127.0.0.1:{6222 + node}", "--routes", routes],
+                      ready="Server is ready")
+
+
 def nats(work: Workload, directory: Path) -> Samples:
     if "queue" not in work.jobs:
         return
-    routes = ",".join(f"nats://127.0.0.1:{6222 + node}" for node in range(3))
     with Daemons(directory) as daemons:
-        for node in range(3):
-            daemons.start(f"nats-{node}", ["nats-server", "--jetstream", "--store_dir", f"store-{node}", "--name",
-                                           f"n{node}", "--addr", "127.0.0.1", "--port", 4222 + node, "--cluster_name",
-                                           "bench", "--cluster", f"nats://127.0.0.1:{6222 + node}", "--routes", routes],
-                          ready="Server is ready")
+        start_nodes(daemons)
         received, producer = start_queue("latency", 1), Connection(0)
         yield measure.JOB_LATENCY, median_latency(lambda number: producer.publish("latency", str(number)),
                                                   lambda: received.get(timeout=30))
