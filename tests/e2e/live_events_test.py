@@ -71,7 +71,7 @@ class LiveEvents(ClusterTest):
                                            for one in everything.events(kind="health.changed")))
 
         self.cluster.chunkservers[0].kill()
-        names = {one["server"]: one["name"] for one in self.cluster.json("servers")}
+        names = {one["server"]: one["name"] for one in self.cluster.json("server", "ls")}
         suspect = everything.wait_live(kind="server.suspect")
         self.assertEqual(suspect["machine"], names[suspect["server"]])
         self.assertEqual({one["server"]: one["machine"] for one in everything.events(kind="server.joined")}, names)

@@ -2,6 +2,25 @@
 
 namespace gfs::sim::live {
 
+namespace {
+
+// A fault can leave an operation with an unknown outcome. A successful repetition makes the size certain again.
+Task<> repeat_until_done(std::function<Task<>()> attempt) {
+  for (int left = 10; left > 0; --left) {
+    if (co_await attempt().outcome()) co_return;
+  }
+  co_await attempt();
+}
+
+}  // namespace
+
+Task<> rename_for_certain(client::Filesystem* filesystem, std::string source, std::string target) {
+  const auto attempt = [&]() -> Task<> {
+    if (!co_await filesystem->exists(target)) (void)co_await filesystem->rename(source, target);
+  };
+  co_await repeat_until_done(attempt);
+}
+
 GrowingFile::GrowingFile(ClientProcess& writer, const std::string& subdirectory, int number)
     : writer_(writer),
       subdirectory_(subdirectory),
@@ -30,13 +49,14 @@ Task<> GrowingFile::change() {
     co_await rename(1 - directory_);
     co_await grow();  // the other directory's subscriber is owed only later appends
   } else if (choice == 2) {
-    co_await (appender_ ? appender_->sync() : file_->sync());
+    (void)co_await (appender_ ? appender_->sync() : file_->sync()).outcome();
   } else if (choice == 3) {
     const std::string copy = fmt::format("/copy{}.{}", number_, ++snapshots_);
     (void)co_await writer_.filesystem.create_snapshot(path(), copy).outcome();
   } else if (choice < 8 && kind_ == Kind::truncated_records) {
     size_ = random.chance(0.3) ? 0 : random.below(size_ + 1);
-    (void)co_await writer_.filesystem.truncate(path(), size_);
+    const auto attempt = [this]() -> Task<> { (void)co_await writer_.filesystem.truncate(path(), size_); };
+    co_await repeat_until_done(attempt);
   } else {
     co_await grow();
   }
@@ -45,20 +65,23 @@ Task<> GrowingFile::change() {
 Task<> GrowingFile::grow() {
   Random& random = writer_.random;
   const std::uint64_t length = random.between(1, random.chance(0.2) ? 60'000 : 200);
-  Bytes bytes = Bytes::of(std::string(length, 'x'));
-  if (appender_) {
-    size_ = (co_await appender_->append(std::move(bytes))).offset + length;
-  } else {
-    co_await file_->write(size_, std::move(bytes));
-    size_ += length;
-  }
+  const Bytes bytes = Bytes::of(std::string(length, 'x'));
+  const auto attempt = [&]() -> Task<> {
+    if (appender_) {
+      size_ = (co_await appender_->append(bytes)).offset + length;
+    } else {
+      co_await file_->write(size_, bytes);
+      size_ += length;
+    }
+  };
+  co_await repeat_until_done(attempt);
 }
 
 Task<> GrowingFile::rename(std::size_t directory) {
   const std::string before = path();
   directory_ = directory;
   ++renames_;
-  (void)co_await writer_.filesystem.rename(before, path());
+  co_await rename_for_certain(&writer_.filesystem, before, path());
 }
 
 }  // namespace gfs::sim::live

@@ -13,6 +13,9 @@ namespace gfs::sim::live {
 // The name of one is a prefix of the other's.
 inline constexpr std::array<std::string_view, 2> kWatched{"/logs", "/logs2"};
 
+// Repeats a rename whose outcome is unknown.
+Task<> rename_for_certain(client::Filesystem* filesystem, std::string source, std::string target);
+
 class GrowingFile {
  public:
   enum class Kind : std::uint8_t { records, truncated_records, writes };

@@ -165,8 +165,8 @@ class Simulation {
   Task<> rename_directories() {
     const std::string before = std::exchange(subdirectory_, subdirectory_ + "d");
     for (const std::string_view directory : kWatched) {
-      (void)co_await writer_->filesystem.rename(fmt::format("{}/{}", directory, before),
-                                                fmt::format("{}/{}", directory, subdirectory_));
+      co_await rename_for_certain(&writer_->filesystem, fmt::format("{}/{}", directory, before),
+                                  fmt::format("{}/{}", directory, subdirectory_));
     }
   }
 
