@@ -62,31 +62,6 @@ std::string to_hex(std::string_view bytes) {
   return text;
 }
 
-std::string percent_encode(std::string_view text, std::string_view kept) {
-  std::string encoded;
-  for (const char c : text) {
-    if (std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("-._~").contains(c) || kept.contains(c)) {
-      encoded += c;
-    } else {
-      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    }
-  }
-  return encoded;
-}
-
-std::optional<std::string> percent_decode(std::string_view text) {
-  std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    decoded += text[at];
-    if (text[at] != '%') continue;
-    const std::optional<std::uint64_t> byte = parse_number(text.substr(at + 1, 2), 16);
-    at += 2;
-    if (!byte || at >= text.size()) return std::nullopt;
-    decoded.back() = static_cast<char>(*byte);
-  }
-  return decoded;
-}
-
 std::string http_date(WallMs time) { return format_date(time, kHttpDateFormat); }
 
 std::string iso_date(WallMs time) { return format_date(time, "%Y-%m-%dT%H:%M:%S.000Z"); }

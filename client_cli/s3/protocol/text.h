@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/encoding/percent.h"
 #include "base/time.h"
 
 namespace gfs::s3 {
@@ -19,10 +20,6 @@ std::vector<std::string_view> split(std::string_view text, char separator);
 std::pair<std::string_view, std::string_view> split_once(std::string_view text, char separator);
 std::string lowercase(std::string_view text);
 std::string to_hex(std::string_view bytes);
-
-// Keeps the unreserved characters of RFC 3986, and those in `kept`.
-std::string percent_encode(std::string_view text, std::string_view kept = {});
-std::optional<std::string> percent_decode(std::string_view text);
 
 std::string http_date(WallMs time);  // Tue, 29 Dec 2026 17:00:00 GMT
 std::string iso_date(WallMs time);   // 2026-12-29T17:00:00.000Z, in whole seconds like the other
