@@ -26,10 +26,19 @@ std::size_t end_of_token(std::string_view text, std::size_t from) {
   return end;
 }
 
+// Returns the end of the password in a URL whose "//" ends at `from`, and sets `begin`. Returns `begin` if there is none.
+std::size_t find_password(std::string_view text, std::size_t from, std::size_t& begin) {
+  const std::string_view authority = text.substr(from, text.find_first_of("/ \t\r\n", from) - from);
+  const std::size_t colon = authority.find(':'), at = authority.rfind('@');
+  if (at == authority.npos || colon > at) return begin;
+  begin = from + colon + 1;
+  return from + at;
+}
+
 }  // namespace
 
 std::string hide_secrets(std::string_view text) {
-  constexpr std::string_view kToken = "gfs1.", kSecret = "secret";
+  constexpr std::string_view kToken = "gfs1.", kSecret = "secret", kSchemeEnd = "://";
   std::string shown;
   for (std::size_t at = 0; at < text.size();) {
     std::size_t begin = at, end = at;
@@ -41,7 +50,9 @@ std::string hide_secrets(std::string_view text) {
       if (text.substr(at, begin - at).contains('=')) end = end_of_run(text, begin, kBase64);
     }
     const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
-    if (end < begin + kSecretPartMin || std::ranges::none_of(text.substr(begin, end - begin), is_capital)) {
+    if (end < begin + kSecretPartMin || std::ranges::none_of(text.substr(begin, end - begin), is_capital)) end = begin;
+    if (text.substr(at).starts_with(kSchemeEnd)) end = find_password(text, at + kSchemeEnd.size(), begin);
+    if (end == begin) {
       shown += text[at++];
       continue;
     }

@@ -6,7 +6,7 @@
 
 namespace gfs {
 
-// Returns the text with "(hidden)" in place of each token, and of the secret in the contents of a key file.
+// Returns the text with "(hidden)" in place of each token, password in a URL, and secret in the contents of a key file.
 std::string hide_secrets(std::string_view text);
 
 inline bool has_secret(std::string_view text) { return hide_secrets(text) != text; }

@@ -14,9 +14,14 @@ TEST(Secrets, TokensAndSecretKeysAreHidden) {
   EXPECT_EQ(hide_secrets("secret = \"" + secret + "\"\n"), "secret = \"(hidden)\"\n");
 }
 
+TEST(Secrets, ThePasswordInAUrlIsHidden) {
+  EXPECT_EQ(hide_secrets("watch --to mqtt://me:p@ss@host:1883/a@b"), "watch --to mqtt://me:(hidden)@host:1883/a@b");
+}
+
 TEST(Secrets, NamesStay) {
-  for (const char* text : {"", "gfs1.", "gfs1.storage.north-west.internal.example.org", "/secret/a",
-                           "/gfs1.backup-2026-12-26", "secret = 1"})
+  for (const char* text :
+       {"", "://", "tcp://host:7500 me@host", "http://me@host:80/a:b@c", "gfs1.",
+        "gfs1.storage.north-west.internal.example.org", "/secret/a", "/gfs1.backup-2026-12-26", "secret = 1"})
     EXPECT_FALSE(has_secret(text)) << text;
 }
 
