@@ -55,6 +55,8 @@ if(NOT GFS_LIBRARY_ONLY)
   gfs_need(libmicrohttpd-dev MICROHTTPD)
   find_library(GNUTLS gnutls)
   gfs_need(libgnutls28-dev GNUTLS)
+  find_path(MOSQUITTO_INCLUDE mosquitto.h)  # the library is loaded when it is needed
+  gfs_need(libmosquitto-dev MOSQUITTO_INCLUDE)
   find_path(CLI11_INCLUDE CLI/CLI.hpp)
   gfs_need(libcli11-dev CLI11_INCLUDE)
   find_path(FUSE_INCLUDE fuse3/fuse_lowlevel.h)
@@ -104,7 +106,7 @@ endif()
 
 add_library(gfs_lib_cli INTERFACE)
 target_link_libraries(gfs_lib_cli INTERFACE ${EDIT})
-target_include_directories(gfs_lib_cli SYSTEM INTERFACE ${CLI11_INCLUDE})
+target_include_directories(gfs_lib_cli SYSTEM INTERFACE ${CLI11_INCLUDE} ${MOSQUITTO_INCLUDE})
 
 add_library(gfs_lib_fuse INTERFACE)
 target_link_libraries(gfs_lib_fuse INTERFACE ${FUSE})

@@ -51,7 +51,11 @@ gfs_e2e(group_readiness group/readiness Readiness)
 gfs_e2e(group_machines group/readiness Machines)
 gfs_e2e(group_lifecycle group/machines)
 
-gfs_e2e(webhook event_commands Webhook)  # scripts/campaign runs the class Mqtt
+gfs_e2e(webhook event_commands)
+gfs_e2e(delivery_http delivery Http)
+gfs_e2e(delivery_mqtt delivery Mqtt Manual)
+gfs_e2e(delivery_selection delivery Selection)
+gfs_e2e(delivery_faults delivery Faults)
 gfs_e2e(protecting_data protecting_data)
 gfs_e2e(manual_start manual_start)
 

@@ -1,4 +1,4 @@
-"""Mirrors and workers report to a service manager as the servers do. tests/package has the real one."""
+"""Mirrors, workers and watchers report to a service manager as the servers do. tests/package has the real one."""
 
 import signal
 from pathlib import Path
@@ -64,6 +64,24 @@ class Services(ClusterTest):
             daemon.process.terminate()
             manager.expect("STOPPING=1")
             self.assertEqual(daemon.wait_exit(), 130)
+
+    def test_a_watcher_is_ready_once_it_has_its_cursor(self):
+        reader = self.cluster.new_key("reader", "reader")
+        refused, manager = self.service("refused", "watch", "/in", "--name", "w", "--exec", "true", key=reader)
+        refused.wait_until("to exit", lambda: manager.received() is not None and not refused.running(), 30)
+        self.assertEqual(refused.wait_exit(), 5, refused.log())
+        self.assertNotIn("READY=1", manager.received())
+        key = self.cluster.new_key("client", "limited", "--path", "/in")
+        watcher, manager = self.service("watcher", "watch", "/in", "--name", "w", "--from", "1h", "--exec", "cat",
+                                        key=key)
+        manager.expect("READY=1")
+        manager.expect("STATUS=Serving")
+        self.assertEqual([cursor["name"] for cursor in self.cluster.json("cursor", "ls")], ["w"])
+        manager.expect("WATCHDOG=1")
+        watcher.wait_logged("dir.created")
+        watcher.process.terminate()
+        manager.expect("STOPPING=1")
+        self.assertEqual(watcher.wait_exit(), 130)
 
     def test_no_request_holds_up_the_boot(self):
         self.cluster.master.kill()

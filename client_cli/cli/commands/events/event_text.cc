@@ -8,12 +8,6 @@ namespace gfs::cli {
 
 namespace {
 
-// In UTC, as all times that are shown.
-std::string clock_text(std::int64_t time_ms) {
-  std::string text = format_wall(time_ms);
-  return text.insert(text.size() - 1, fmt::format(".{:03}", (time_ms % 1000 + 1000) % 1000));
-}
-
 // Everything about the event except kind and path.
 std::string details(const Output& out, const ServerNames& names, const bus::Event& event) {
   std::string text;
@@ -33,6 +27,11 @@ std::string details(const Output& out, const ServerNames& names, const bus::Even
 }
 
 }  // namespace
+
+std::string clock_text(std::int64_t time_ms) {
+  std::string text = format_wall(time_ms);
+  return text.insert(text.size() - 1, fmt::format(".{:03}", (time_ms % 1000 + 1000) % 1000));
+}
 
 void print_event(Output& out, const ServerNames& names, const bus::Event& event) {
   if (out.json()) {

@@ -11,6 +11,9 @@
 
 namespace gfs::cli {
 
+// In UTC, as all times that are shown: "2026-11-24T02:00:00.250Z".
+std::string clock_text(std::int64_t time_ms);
+
 void print_event(Output& out, const ServerNames& names, const bus::Event& event);
 
 // Asks the master only if one of the events is about a server.

@@ -1,6 +1,6 @@
 #include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
-#include "client_cli/cli/commands/records/exec_options.h"
+#include "client_cli/cli/commands/delivery/pattern_options.h"
 #include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/commands/records/job_workers.h"
 #include "client_cli/cli/commands/records/record_output.h"
@@ -64,15 +64,20 @@ Result<> consume(Consuming& consuming, std::uint64_t count, bool length_prefixed
   return {};
 }
 
-// Options for --exec, which alone makes sense of them.
+// The options that need a target.
 Result<JobOptions> job_options(const Session& session, const Arguments& arguments) {
-  Result<ExecOptions> exec = exec_options(session, arguments);
-  if (!exec) return fail(std::move(exec));
-  for (const std::string_view one : {"jobs", "job-timeout", "stdin", "remove"}) {
-    if (arguments.has(one) && !arguments.has("exec"))
-      return fail(Code::invalid_argument, "--{}: only with --exec", one);
+  Result<DeliveryOptions> delivery = delivery_options(session, arguments);
+  if (!delivery) return fail(std::move(delivery));
+  if (arguments.has("jobs") && !delivery->has_target())
+    return fail(Code::invalid_argument, "--jobs: only with --exec or --to");
+  for (const std::string_view one : {"stdin", "remove"}) {
+    if (!arguments.has(one) || !delivery->command.empty()) continue;
+    return fail(Code::invalid_argument, "--{}: only with --exec{}", one,
+                delivery->receiver ? ", because the receiver of --to does not get the contents of files" : "");
   }
-  JobOptions options{.command = std::move(exec->command), .retries = std::move(exec->retries)};
+  if (delivery->receiver && arguments.has("length-prefixed"))
+    return fail(Code::invalid_argument, "--length-prefixed: not with --to, which sends JSON");
+  JobOptions options{.delivery = *std::move(delivery)};
   Result<std::uint64_t> workers = arguments.number("jobs", 1, 1, 256);
   if (!workers) return fail(std::move(workers));
   options.workers = *workers;
@@ -80,18 +85,14 @@ Result<JobOptions> job_options(const Session& session, const Arguments& argument
   options.with_content = arguments.has("stdin");
   if (options.with_content && options.length_prefixed)
     return fail(Code::invalid_argument, "--stdin: not with --length-prefixed");
-  if (!arguments.has("job-timeout")) return options;
-  const Result<Duration> timeout = parse_duration(arguments.value("job-timeout"));
-  if (!timeout || *timeout < 1ms)
-    return fail(Code::invalid_argument, "--job-timeout: must be a time such as 30s or 2h");
-  options.timeout = *timeout;
   return options;
 }
 
-Result<> read_directory_options(const Arguments& arguments, client::GroupSettings& settings) {
-  settings.rules = {arguments.values("match"), arguments.values("exclude"), arguments.has("ignore-case")};
+Result<> read_directory_options(Session& session, const Arguments& arguments, client::GroupSettings& settings) {
+  Result<bus::GroupRules> rules = pattern_options(session, arguments);
+  if (!rules) return fail(std::move(rules));
+  settings.rules = *std::move(rules);
   settings.remove = arguments.has("remove");
-  if (std::ranges::count(settings.rules.match, "") > 0) return fail(Code::invalid_argument, "--match: no pattern");
   if (arguments.has("settle")) {
     const std::int64_t settle_ms = to_ms(parse_duration(arguments.value("settle")).value_or(0s));
     if (settle_ms < bus::GroupRules::kSettleMinMs || settle_ms > bus::GroupRules::kSettleMaxMs)
@@ -124,7 +125,8 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
   if (!path) return fail(std::move(path));
   Result<JobOptions> jobs = job_options(session, arguments);
   if (!jobs) return fail(std::move(jobs));
-  if (jobs->retries.dead_letter == *path) return fail(Code::invalid_argument, "--dead: {} is the queue itself", *path);
+  if (jobs->delivery.retries.dead_letter == *path)
+    return fail(Code::invalid_argument, "--dead: {} is the queue itself", *path);
   Consuming consuming{session, *path, {}, {}};
   consuming.settings.group = arguments.value("group", "default");
   consuming.settings.on_unframed = warning_of_unframed(session, *path);
@@ -136,11 +138,13 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
   consuming.settings.records = *batch;
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
-  if (Result<> valid = read_directory_options(arguments, consuming.settings); !valid) return fail(std::move(valid));
+  if (Result<> valid = read_directory_options(session, arguments, consuming.settings); !valid)
+    return fail(std::move(valid));
   consuming.settings.warn = [&session](const std::string& text) { session.warn(text); };
   Service service(session);
-  Result<bool> by_jobs = arguments.has("exec") && !jobs->with_content ? Result<bool>(true)
-                                                                      : takes_files(session, *path, consuming.settings);
+  Result<bool> by_jobs = jobs->delivery.has_target() && !jobs->with_content
+                             ? Result<bool>(true)
+                             : takes_files(session, *path, consuming.settings);
   if (!by_jobs && by_jobs.error().code == Code::cancelled) return kInterrupted;
   if (!by_jobs) return fail(std::move(by_jobs));
   if (jobs->with_content && !*by_jobs) return fail(Code::not_a_directory, "--stdin: {} is not a directory", *path);
@@ -150,7 +154,7 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
     jobs->path = *path;
     jobs->group = consuming.settings;
     jobs->count = *count;
-    if (jobs->retries.max_tries == 1)
+    if (jobs->delivery.retries.max_tries == 1)
       jobs->group.records = 1;  // what a dying consumer had not begun would count as tried
     done = JobWorkers(session, service, std::move(*jobs)).run();
   } else {
@@ -188,29 +192,37 @@ const Command kConsume{
         "Names that begin with a dot are not jobs. A new group begins with the files\n"
         "that already exist, unless it has --from now.\n"
         "Use --settle for uploads by FTP, SFTP or SMB, which append or reopen files.\n"
+        "With --to, each job is posted as JSON to an http:// or https:// URL, or\n"
+        "published to mqtt://HOST[:PORT]/PREFIX or mqtts:// on the topic PREFIX/GROUP. It\n"
+        "is done when the receiver has acknowledged it. Retries are as for --exec.\n"
+        "Example: consume /inbox --group hook --to http://127.0.0.1:8080/new-file\n"
         "Example: consume /inbox --match '*.jpg' --exec './thumbnail.sh \"$GFS_PATH\"'\n"
         "Example: consume /queue --group workers --exec './resize.sh' --dead /failed",
-    .options =
-        {{0, "group", "NAME", "name of the consumer group (default: default)"},
-         {0, "match", "PATTERN", "in a directory: only files whose name matches one of these shell patterns", false,
-          true},
-         {0, "exclude", "PATTERN", "in a directory: leave out files and trees with such names; repeatable", false,
-          true},
-         {0, "ignore-case", "", "patterns ignore the case of ASCII letters"},
-         {0, "settle", "TIME", "in a directory: any changed file is a job, once it is closed and quiet for this long"},
-         {0, "stdin", "", "with --exec: pass the file's content instead of its path"},
-         {0, "remove", "", "with --exec: remove a file once all groups have processed it, unless it has changed"},
-         {0, "from", "WHEN", "in a directory: a new group starts at the `beginning` (default) or `now`"},
-         {0, "lease", "TIME", "redeliver a dead consumer's records after this time (default 30s)"},
-         {0, "batch", "N", "fetch at most N records at a time (default 64)"},
-         {'n', "count", "N",
-          "exit after N records, or slightly more, because a dead consumer's records arrive together"},
-         {0, "exec", "CMD", "pass each record to this command, run with sh -c"},
-         {0, "jobs", "N", "with --exec: number of concurrent commands (default 1)"},
-         {0, "job-timeout", "TIME", "with --exec: kill a command that runs longer than this (default: no limit)"},
-         {0, "dead", "PATH", "with --exec: dead-letter file for records that fail too often"},
-         {0, "tries", "N", "with --dead: maximum number of attempts (default 10)"},
-         {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
+    .options = {{0, "group", "NAME", "name of the consumer group (default: default)"},
+                {0, "match", "PATTERN", "in a directory: only files whose name matches one of these shell patterns",
+                 false, true},
+                {0, "exclude", "PATTERN", "in a directory: leave out files and trees with such names; repeatable",
+                 false, true},
+                {0, "ignore-case", "", "patterns ignore the case of ASCII letters"},
+                {0, "settle", "TIME",
+                 "in a directory: any changed file is a job, once it is closed and quiet for this long"},
+                {0, "stdin", "", "with --exec: pass the file's content instead of its path"},
+                {0, "remove", "",
+                 "with --exec: remove a file once all groups have processed it, unless it has changed"},
+                {0, "from", "WHEN", "in a directory: a new group starts at the `beginning` (default) or `now`"},
+                {0, "lease", "TIME", "redeliver a dead consumer's records after this time (default 30s)"},
+                {0, "batch", "N", "fetch at most N records at a time (default 64)"},
+                {'n', "count", "N",
+                 "exit after N records, or slightly more, because a dead consumer's records arrive together"},
+                {0, "exec", "CMD", "pass each record to this command, run with sh -c"},
+                {0, "to", "URL", kToHelp},
+                {0, "to-secret", "FILE", kToSecretHelp},
+                {0, "to-ca", "FILE", kToCaHelp},
+                {0, "jobs", "N", "with --exec or --to: number of concurrent attempts (default 1)"},
+                {0, "job-timeout", "TIME", kJobTimeoutHelp},
+                {0, "dead", "PATH", "with --exec or --to: dead-letter file for records that fail too often"},
+                {0, "tries", "N", "with --dead: maximum number of attempts (default 10)"},
+                {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_consume,

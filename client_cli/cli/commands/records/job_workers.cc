@@ -12,7 +12,6 @@
 #include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/commands/records/process_tree.h"
 #include "client_cli/cli/commands/records/record_output.h"
-#include "client_cli/cli/commands/records/shell_job.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/transfer/local/local_files.h"
 #include "client_cli/client/transfer/paths.h"
@@ -24,7 +23,6 @@ namespace {
 using client::Job;
 
 constexpr Duration kLeaveWithin = 2s;
-constexpr int kTimedOut = 124;  // the exit status that timeout(1) uses
 
 std::string name_of_job(const Job& job) {
   return job.path.empty() ? fmt::format("the record at {}", job.offset) : fmt::format("the job for {:?}", job.path);
@@ -73,6 +71,11 @@ Result<T> JobWorkers::wait_for_master(std::function<Task<T>(Filesystem&)> call) 
 }
 
 Result<> JobWorkers::run() {
+  while (targets_.size() < options_.workers) {
+    auto target = DeliveryTarget::create(options_.delivery, session_.out().streams(), options_.group.group);
+    if (!target) return fail(std::move(target));
+    targets_.push_back(*std::move(target));
+  }
   Result<> connected = session_.connect();
   if (!connected) return connected;
   const auto open = [this](Filesystem& filesystem) -> Task<> {
@@ -92,16 +95,17 @@ Result<> JobWorkers::run() {
 }
 
 Task<> JobWorkers::open_queue(Filesystem& filesystem) {
-  if (!options_.retries.dead_letter.empty()) co_await check_dead_letter(filesystem);
+  if (!options_.delivery.retries.dead_letter.empty()) co_await check_dead_letter(filesystem);
   co_await feed_->begin();
+  cluster_ = filesystem.cluster();
   service_.ready();
 }
 
 Task<> JobWorkers::check_dead_letter(Filesystem& filesystem) {
   const std::string queue = co_await filesystem.real_path(options_.path, true);
-  const Result<std::string> real = co_await filesystem.real_path(options_.retries.dead_letter, true).outcome();
+  const Result<std::string> real = co_await filesystem.real_path(options_.delivery.retries.dead_letter, true).outcome();
   if (!real && awaits_master(real.error())) co_await fail(Error(real.error()));
-  const std::string dead = real.value_or(options_.retries.dead_letter);
+  const std::string dead = real.value_or(options_.delivery.retries.dead_letter);
   if (dead == queue) co_await fail(Code::invalid_argument, "--dead: {} is the queue itself", queue);
   co_await client::check_dead_letter(queue, options_.group, dead);
 
@@ -118,7 +122,7 @@ void JobWorkers::run_workers() {
   pthread_sigmask(SIG_BLOCK, &signals, &before);
   std::vector<std::thread> workers;
   working_ = options_.workers;
-  for (std::size_t i = 0; i < options_.workers; ++i) workers.emplace_back([this] { work(); });
+  for (const auto& target : targets_) workers.emplace_back([this, &target] { work(target.get()); });
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   std::unique_lock lock(mutex_);
   const auto ended = [this] { return working_ == 0; };
@@ -128,7 +132,7 @@ void JobWorkers::run_workers() {
   for (std::thread& one : workers) one.join();
 }
 
-void JobWorkers::work() {
+void JobWorkers::work(DeliveryTarget* target) {
   while (claim()) {
     Result<Job> job = wait_for_master<Job>([this](Filesystem&) { return next_of(*feed_); });
     if (!job) {
@@ -136,8 +140,8 @@ void JobWorkers::work() {
       break;
     }
     warn_of_missed(session_, options_.path, job->offset, job->missed);
-    if (!options_.command.empty()) {
-      attempt(*job);
+    if (target != nullptr) {
+      attempt(*target, *job);
     } else if (Result<> printed = print(*job); !printed) {
       stop(std::move(printed).error());
       break;
@@ -148,16 +152,16 @@ void JobWorkers::work() {
   changed_.notify_all();
 }
 
-void JobWorkers::attempt(Job& job) {
-  if (options_.retries.is_exhausted(job)) return settle(job, 1);
-  if (!options_.with_content) return settle(job, execute(job));
+void JobWorkers::attempt(DeliveryTarget& target, Job& job) {
+  if (options_.delivery.retries.is_exhausted(job)) return settle(job, false);
+  if (!options_.with_content) return settle(job, deliver(target, job));
   const Result<Spool> content = spool(job);
-  if (content) return settle(job, execute(job, content->get()));
+  if (content) return settle(job, deliver(target, job, content->get()));
   const Code code = content.error().code;
   const bool is_expected = code == Code::conflict || code == Code::cancelled;
   if (!is_expected)
     session_.warn(fmt::format("cannot read the input of {}: {}", name_of_job(job), content.error().message));
-  if (!is_expected && !client::is_temporary(code)) return settle(job, 1);
+  if (!is_expected && !client::is_temporary(code)) return settle(job, false);
   on_client([&job] { job.postpone(); });
   const std::lock_guard lock(mutex_);
   --claimed_;
@@ -189,24 +193,28 @@ Result<JobWorkers::Spool> JobWorkers::spool(const Job& job) {
   return file;
 }
 
-Result<int> JobWorkers::execute(Job& job, std::FILE* content) {
+Result<bool> JobWorkers::deliver(DeliveryTarget& target, Job& job, std::FILE* content) {
   const auto since = [&job](Filesystem&) -> Task<std::int64_t> { co_return job.since_ms(); };
   const std::int64_t since_ms = session_.run_to_end<std::int64_t>(since).value_or(0);
-  Environment variables{{"GFS_TRIES", std::to_string(job.tries())},
-                        {"GFS_JOB", job.id().text()},
-                        {"GFS_JOB_SINCE", std::to_string(since_ms)}};
-  if (!job.path.empty()) variables.emplace_back("GFS_PATH", job.path);
-  const std::string input = job_text(options_.path, job, session_.options().json, options_.length_prefixed);
-  Streams streams = session_.out().streams();
-  if (content != nullptr) streams.input = ::fileno(content);
-  Result<int> status = content != nullptr
-                           ? run_shell_job(options_.command, streams, variables, options_.timeout)
-                           : run_shell_job(options_.command, input, streams, variables, options_.timeout);
-  if (status && *status != 0 && !interrupted())
-    session_.warn(fmt::format("attempt {} of {} failed with exit status {}", job.tries(), name_of_job(job), *status));
-  if (status || status.error().code != Code::deadline) return status;
-  session_.warn(fmt::format("attempt {} of {} failed: {}", job.tries(), name_of_job(job), status.error().message));
-  return kTimedOut;
+  const bool as_json = session_.options().json || options_.delivery.receiver;
+  Delivery delivery{.body = job_text(options_.path, job, as_json, options_.length_prefixed),
+                    .id = job.id().text(),
+                    .tries = job.tries(),
+                    .cluster = cluster_,
+                    .type = "job",
+                    .path = job.path.empty() ? options_.path : job.path,
+                    .topic = options_.group.group,
+                    .variables = {{"GFS_JOB", job.id().text()}, {"GFS_JOB_SINCE", std::to_string(since_ms)}}};
+  if (!job.path.empty()) delivery.variables.emplace_back("GFS_PATH", job.path);
+  if (content != nullptr) delivery.content = ::fileno(content);
+  const Result<DeliveryOutcome> outcome = target.deliver(delivery);
+  if (!outcome) return fail(Error(outcome.error()));
+  if (!outcome->is_acknowledged() && !interrupted()) {
+    const std::string how =
+        outcome->exit_status != 0 ? fmt::format(" with exit status {}", outcome->exit_status) : ": " + outcome->failure;
+    session_.warn(fmt::format("attempt {} of {} failed{}", job.tries(), name_of_job(job), how));
+  }
+  return outcome->is_acknowledged();
 }
 
 Result<> JobWorkers::print(Job& job) {
@@ -221,15 +229,15 @@ Result<> JobWorkers::print(Job& job) {
   return written;
 }
 
-void JobWorkers::settle(Job& job, Result<int> exit_code) {
-  if (!exit_code) session_.warn(exit_code.error().message);
-  if (exit_code && *exit_code == 0) return on_client([&job] { job.done(); });
+void JobWorkers::settle(Job& job, Result<bool> acknowledged) {
+  if (!acknowledged) session_.warn(acknowledged.error().message);
+  if (acknowledged && *acknowledged) return on_client([&job] { job.done(); });
   // An interruption ends the command, too, so another consumer repeats it at once.
-  Duration pause = interrupted() ? 0s : options_.retries.delay_after(job.tries());
-  if (exit_code && options_.retries.is_last(job) && !interrupted()) {
+  Duration pause = interrupted() ? 0s : options_.delivery.retries.delay_after(job.tries());
+  if (acknowledged && options_.delivery.retries.is_last(job) && !interrupted()) {
     Result<> aside = set_aside(job);
     if (aside) return on_client([&job] { job.give_up(); });
-    session_.warn("a record could not be appended to " + options_.retries.dead_letter +
+    session_.warn("a record could not be appended to " + options_.delivery.retries.dead_letter +
                   ", and will be redelivered: " + aside.error().message);
   }
   on_client([&job, pause] { job.again(pause); });
@@ -246,12 +254,13 @@ bool JobWorkers::claim() {
 
 Result<> JobWorkers::set_aside(Job& job) {
   const auto append = [&](Filesystem& filesystem) {
-    return client::append_dead_letter(filesystem, options_.retries.dead_letter, job);
+    return client::append_dead_letter(filesystem, options_.delivery.retries.dead_letter, job);
   };
   Result<> appended = session_.run<void>(append);
   if (appended)
     session_.warn(fmt::format("{} failed {} times; it is in {} now", name_of_job(job),
-                              std::min(job.tries(), options_.retries.max_tries), options_.retries.dead_letter));
+                              std::min(job.tries(), options_.delivery.retries.max_tries),
+                              options_.delivery.retries.dead_letter));
   return appended;
 }
 

@@ -1,7 +1,7 @@
-// Runs a shell command for each job of a queue, or prints the jobs if there is no command.
+// Delivers each job of a queue to a command or a receiver, or prints the jobs if there is neither.
 //
-// Exit status 0 acknowledges the job. Otherwise it is redelivered after a delay. If its last attempt fails, it is
-// appended to the dead-letter file and acknowledged.
+// A job that its target does not acknowledge is redelivered after a delay. If its last attempt fails, it is appended to
+// the dead-letter file and acknowledged.
 #pragma once
 
 #include <atomic>
@@ -13,23 +13,21 @@
 #include <optional>
 #include <string>
 
+#include "client_cli/cli/commands/delivery/delivery_target.h"
 #include "client_cli/cli/session/service.h"
 #include "client_cli/cli/session/session.h"
 #include "client_cli/client/job_feed.h"
-#include "client_cli/client/retry_rules.h"
 
 namespace gfs::cli {
 
 struct JobOptions {
   std::string path;
   client::GroupSettings group;
-  std::string command;
-  client::RetryRules retries;
-  std::size_t workers = 1;           // concurrent commands
+  DeliveryOptions delivery;
+  std::size_t workers = 1;           // concurrent attempts
   std::uint64_t count = UINT64_MAX;  // end after this many records are done
   bool length_prefixed = false;
-  std::optional<Duration> timeout = {};  // of one command
-  bool with_content = false;             // the command reads the job's file
+  bool with_content = false;  // the command reads the job's file
 };
 
 // Whether a worker waits after this error, instead of exiting.
@@ -48,18 +46,19 @@ class JobWorkers {
   Task<> open_queue(Filesystem& filesystem);
   Task<> check_dead_letter(Filesystem& filesystem);
   void run_workers();
-  void work();
+  // Prints the jobs if `target` is null.
+  void work(DeliveryTarget* target);
   // Repeats the call for as long as the master is unavailable.
   template <class T>
   Result<T> wait_for_master(std::function<Task<T>(Filesystem&)> call);
-  void attempt(client::Job& job);
+  void attempt(DeliveryTarget& target, client::Job& job);
   // Copies the job's file to an unnamed local one, so that the command starts only with a whole version.
   using Spool = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
   Result<Spool> spool(const client::Job& job);
-  // Returns the exit status of the command. Without `content`, it reads the job's record.
-  Result<int> execute(client::Job& job, std::FILE* content = nullptr);
+  // Returns whether the target has acknowledged the job. Without `content`, it gets the job's record.
+  Result<bool> deliver(DeliveryTarget& target, client::Job& job, std::FILE* content = nullptr);
   Result<> print(client::Job& job);
-  void settle(client::Job& job, Result<int> exit_code);
+  void settle(client::Job& job, Result<bool> acknowledged);
   // Appends a record whose last attempt has failed to the dead-letter file.
   Result<> set_aside(client::Job& job);
   void on_client(std::function<void()> call);
@@ -74,6 +73,8 @@ class JobWorkers {
 
   // State. The feed lives on the client's thread.
   std::unique_ptr<client::JobFeed> feed_;
+  std::vector<std::unique_ptr<DeliveryTarget>> targets_;  // one for each worker
+  ClusterId cluster_;                                     // known once the queue is open
   std::mutex mutex_;
   std::condition_variable changed_;
   std::size_t working_ = 0;    // workers that have not ended

@@ -1,0 +1,42 @@
+#include "client_cli/cli/commands/events/event_patterns.h"
+
+#include "base/name_patterns.h"
+#include "client_cli/client/transfer/paths.h"
+#include "master/queues/state/group_rules.h"
+
+namespace gfs::cli {
+
+Result<EventPatterns> EventPatterns::create(bus::GroupRules rules) {
+  if (Result<> valid = master::check_rules(master::normalized(rules)); !valid) return fail(std::move(valid));
+  EventPatterns patterns;
+  patterns.rules_ = std::move(rules);
+  return patterns;
+}
+
+bool EventPatterns::selects(std::string_view root, const bus::Event& event) const {
+  if (event.kind == "epoch.began") return true;
+  bool is_below = false;
+  for (const std::string_view path : {std::string_view(event.path), std::string_view(event.target)}) {
+    if (path.size() <= root.size() + 1 || !path.starts_with(root) || path[root.size()] != '/') continue;
+    if (selects_path(path.substr(root.size() + 1))) return true;
+    is_below = true;
+  }
+  if (is_below) return false;
+  // The event is about the watched path itself, about a directory above it, or has no path.
+  return rules_.match.empty() || (!event.path.empty() && selects_path(transfer::base_name(event.path)));
+}
+
+bool EventPatterns::selects_path(std::string_view relative) const {
+  while (true) {
+    const std::size_t slash = relative.find('/');
+    const std::string_view name = relative.substr(0, slash);
+    const bool is_last = slash == relative.npos;
+    const bool is_admitted = rules_.match.empty() ? !matches_any(rules_.exclude, name, rules_.ignore_case)
+                             : is_last            ? master::admits_file(rules_, name)
+                                                  : master::admits_directory(rules_, name);
+    if (!is_admitted || is_last) return is_admitted;
+    relative.remove_prefix(slash + 1);
+  }
+}
+
+}  // namespace gfs::cli
