@@ -25,7 +25,7 @@ if [ -e /usr/bin/gfs-cli ] && [ "$(readlink -f /usr/bin/gfs-cli)" != "$(readlink
   fail 9 "another gfs is installed in /usr/bin; use that one, or remove its package first"
 fi
 
-mkdir -p /etc/gfs/mirror /etc/gfs/worker /etc/sysusers.d /etc/tmpfiles.d /etc/systemd/system
+mkdir -p /etc/gfs/mirror /etc/gfs/watch /etc/gfs/worker /etc/sysusers.d /etc/tmpfiles.d /etc/systemd/system
 cp $top/share/gfs.sysusers /etc/sysusers.d/gfs.conf
 cp $top/share/gfs.tmpfiles /etc/tmpfiles.d/gfs.conf
 systemd-sysusers /etc/sysusers.d/gfs.conf

@@ -97,7 +97,7 @@ class Cameras(unittest.TestCase):
     def test_both_tutorials(self) -> None:
         for step in (self.installation, self.ftp_server, self.uploads, self.quota, self.concurrent_uploads,
                      self.thumbnails, self.gallery, self.expiry, self.damaged_picture, self.snapshots, self.mirror,
-                     self.reboot, self.power_failure):
+                     self.announcements, self.reboot, self.power_failure):
             began = time.monotonic()
             step()
             print(f"{step.__name__}: ok after {time.monotonic() - began:.0f} s", flush=True)
@@ -201,10 +201,14 @@ class Cameras(unittest.TestCase):
         self.paste("gfs-mirror@usb")
         self.check("mirror ls", r"\bok\b", "identical")
 
+    def announcements(self) -> None:
+        self.paste("gfs-worker@pictures")
+        self.assertIn(self.page.inline('"path":"/cameras/gate/announced.jpg"'), self.paste("mosquitto_sub"))
+
     def reboot(self) -> None:
         self.workstation.shut_down()
         self.boot(self.workstation)
-        self.assertEqual(self.paste("is-active").split(), ["active"] * 5)
+        self.assertEqual(self.paste("is-active").split(), ["active"] * 6)
         self.check("after-reboot.jpg", "JPEG 320x180", "identical", "OK")
 
     def power_failure(self) -> None:

@@ -16,6 +16,7 @@ from machine import ROOT, Machine, Switch
 
 UNITS = ("gfs-master.service", "gfs-chunkserver.service")
 MIRROR = "gfs-mirror@disk.service"
+WATCHER = "gfs-watch@changes.service"
 WORKER = "gfs-worker@pictures.service"
 GATEWAY = "gfs-s3.service"
 EXPOSURE_MAX = 2.0  # of 10, as systemd-analyze counts
@@ -55,6 +56,7 @@ class Package(unittest.TestCase):
             self.idle_daemons_are_small(machine)  # before the mirror, which keeps the master busy
             self.a_mirror_copies_to_a_disk(machine)
             self.a_worker_finishes_its_job_when_stopped(machine)
+            self.a_watcher_resumes_after_a_stop(machine)
             self.the_gateway_starts_as_in_the_guide(machine)
             self.mount_finds_its_helper(machine)
             self.a_hung_daemon_is_restarted(machine)
@@ -164,6 +166,19 @@ class Package(unittest.TestCase):
         self.assertIn("pictures", machine.run("gfs-cli", "group", "ls"))
         machine.run("systemctl", "start", WORKER)
 
+    def a_watcher_resumes_after_a_stop(self, machine: Machine) -> None:
+        machine.run("install", "-m", "600", "-o", "gfs-worker", "/etc/gfs/worker/client.key", "/etc/gfs/watch")
+        machine.run("cp", "/usr/share/gfs/watch.conf", "/etc/gfs/watch/changes.conf")
+        machine.failure(f"systemctl start {WATCHER}")  # it has no target
+        machine.run("sh", "-c", "echo \"COMMAND='cat >>events'\" >>/etc/gfs/watch/changes.conf")
+        machine.run("systemctl", "enable", "--now", WATCHER)
+        machine.run("systemctl", "stop", WATCHER)
+        self.assertEqual(machine.unit_property(WATCHER, "Result"), "success")
+        machine.run("gfs-cli", "mkdir", "/inbox/meanwhile")
+        machine.run("systemctl", "start", WATCHER)
+        events = "/var/lib/gfs-watch/changes/events"
+        machine.wait_for("the event", lambda: "/inbox/meanwhile" in machine.run("cat", events, check=False))
+
     def the_gateway_starts_as_in_the_guide(self, machine: Machine) -> None:
         guide = (ROOT / "docs/guide/s3.md").read_text(encoding="utf-8")
         machine.run("sh", "-ec", guide.split("## Run it as a service")[1].split("```")[1].removeprefix("sh"))
@@ -230,7 +245,7 @@ class Package(unittest.TestCase):
     def data_outlives_the_package(self, machine: Machine) -> None:
         said = machine.run("apt-get", "purge", "--yes", "gfs")
         self.assertIn("/var/lib/gfs is kept", said)
-        for unit in (MIRROR, WORKER, GATEWAY):
+        for unit in (MIRROR, WATCHER, WORKER, GATEWAY):
             self.assertNotEqual(machine.unit_property(unit, "ActiveState"), "active")
         self.assertIn("identity", machine.run("ls", "/var/lib/gfs/master"))
         self.assertEqual(machine.run("find", "/etc/gfs", "-name", "master.toml", check=False), "")

@@ -45,6 +45,8 @@ class Contents(unittest.TestCase):
         self.assertEqual([name for name in names if not f"{name}/".startswith("opt/gfs/")], [])
         libraries = {Path(name).name for name in names if name.startswith("opt/gfs/lib/lib")}
         self.assertEqual({line.partition(":")[0] for line in sources.splitlines()}, libraries | {"ca-certificates.crt"})
+        self.assertLessEqual({"libcurl.so.4", "libmosquitto.so.1"}, libraries, "these are loaded at run time")
+        self.assertIn("opt/gfs/share/units/gfs-watch@.service", names)
         for name in ("libc6.copyright", "libzmq5.copyright", "libfuse3-dev.copyright", "LGPL-2.1"):
             self.assertIn(f"opt/gfs/share/licenses/{name}", names)
 
