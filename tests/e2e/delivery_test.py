@@ -66,6 +66,14 @@ class DeliveryTest(ClusterTest):
         """Returns the arguments that deliver the first stored file."""
         return ("watch", "/in", "--kind", "file.complete", "--from", "beginning", "-n", "1", *options)
 
+    def paths(self, *options):
+        """Returns the selected events so far, as their last paths. /in/end.jpg marks the end."""
+        watch = self.cluster.cli_start("--json", "watch", "/in", *options, stdout=subprocess.PIPE)
+        with watch, contextlib.ExitStack() as stack:
+            stack.callback(watch.kill)
+            paths = (event.get("target", event["path"]).removeprefix("/in/") for event in map(json.loads, watch.stdout))
+            return list(itertools.takewhile(lambda path: path != "end.jpg", paths))
+
     def failure(self, *options):
         """Returns the warnings of a watcher whose first attempt fails."""
         sender = self.sender(*self.watch(*options))
@@ -244,14 +252,6 @@ class Mqtt(DeliveryTest):
 
 class Selection(DeliveryTest):
 
-    def paths(self, *options):
-        """Returns the selected events so far, as their last paths. /in/end.jpg marks the end."""
-        watch = self.cluster.cli_start("--json", "watch", "/in", *options, stdout=subprocess.PIPE)
-        with watch, contextlib.ExitStack() as stack:
-            stack.callback(watch.kill)
-            paths = (event.get("target", event["path"]).removeprefix("/in/") for event in map(json.loads, watch.stdout))
-            return list(itertools.takewhile(lambda path: path != "end.jpg", paths))
-
     def test_patterns_select_what_a_group_takes(self):
         self.cli("mkdir", "/in/in", "/in/tmp", "/in/.parts")
         self.put("a.jpg", "B.JPG", "c.txt", ".d.jpg", "in/e.jpg", "tmp/f.jpg", ".parts/g.jpg", "end.jpg")
@@ -272,22 +272,6 @@ class Selection(DeliveryTest):
         self.assertEqual(self.paths("--from", "beginning", "--kind", "file.renamed", "--kind", "dir.created",
                                     "--match", "*.jpg"), ["a.jpg", "/d"])
 
-    def test_a_watch_starts_at_a_time(self):
-        names = []
-        for step in range(3):
-            time.sleep(1 - time.time() % 1)  # a time has whole seconds
-            names += [f"{step}-{number}" for number in range(7)]
-            self.cli("mkdir", *(f"/in/{name}" for name in names[-7:]), *(f"/other{step}-{n}" for n in range(20)))
-        self.cli("mkdir", "/in/end.jpg")
-        events = self.cluster.json("watch", "/in", "--from", "1h", "-n", str(len(names) + 1))[1:]
-        self.assertEqual([event["path"] for event in events], [f"/in/{name}" for name in names])
-        for second in {event["time_ms"] // 1000 for event in events[1:]}:
-            expected = [name for name, event in zip(names, events) if event["time_ms"] >= second * 1000]
-            date = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(second))
-            self.assertEqual([path for path in self.paths("--from", date) if path != "/in"], expected)
-        self.assertEqual(self.paths("--from", str(events[-2]["index"])), names[-1:], "a number is a position")
-        self.assertEqual(self.cli("watch", "--from", "2999-01-01", check=False, timeout=30).returncode, 2)
-
     def test_probable_mistakes_give_a_warning(self):
         self.put("a,b")
         for command in ("watch", "/in", "--from", "beginning"), ("consume", "/in"):
@@ -295,6 +279,33 @@ class Selection(DeliveryTest):
         self.assertEqual(self.cli(*self.watch("--match", "a[,]b")).stderr, b"")
         self.sender("watch", "/inn").wait_logged("/inn does not exist")
         self.sender("watch", "/in/*.jpg").wait_logged("use --match")
+
+
+class StartTime(DeliveryTest):
+    masters = 2
+
+    def test_a_watch_starts_at_a_time(self):
+        names = []
+        for step in range(4):
+            if step == 2:  # the search must cross into another log epoch
+                self.cluster.make_leader(self.cluster.master)
+                for master in reversed(self.cluster.masters):
+                    master.kill()
+                self.cluster.master.start(["--recover-alone"]).wait_ready()
+            time.sleep(1 - time.time() % 1)  # a time has whole seconds
+            names += [f"{step}-{number}" for number in range(7)]
+            self.cli("mkdir", *(f"/in/{name}" for name in names[-7:]), *(f"/other{step}-{n}" for n in range(20)))
+        self.cli("mkdir", "/in/end.jpg")
+        events = self.cluster.json("watch", "/in", "--from", "1h", "-n", str(len(names) + 2))
+        events = [event for event in events if event["path"].startswith("/in/")]
+        self.assertLess(events[0]["epoch"], events[-1]["epoch"])
+        self.assertEqual([event["path"] for event in events], [f"/in/{name}" for name in names])
+        for second in {event["time_ms"] // 1000 for event in events}:
+            expected = [name for name, event in zip(names, events) if event["time_ms"] >= second * 1000]
+            date = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(second))
+            self.assertEqual([path for path in self.paths("--from", date) if path not in ("", "/in")], expected)
+        self.assertEqual(self.paths("--from", str(events[-2]["index"])), names[-1:], "a number is a position")
+        self.assertEqual(self.cli("watch", "--from", "2999-01-01", check=False, timeout=30).returncode, 2)
 
 
 class Manual(DeliveryTest):
