@@ -52,7 +52,7 @@ gfs_e2e(group_machines group/readiness Machines)
 gfs_e2e(group_lifecycle group/machines)
 
 gfs_e2e(webhook event_commands)
-gfs_e2e(delivery_http delivery Http)
+gfs_e2e(delivery_http delivery Http Live)
 gfs_e2e(delivery_mqtt delivery Mqtt Manual)
 gfs_e2e(delivery_selection delivery Selection StartTime)
 gfs_e2e(delivery_faults delivery Faults)

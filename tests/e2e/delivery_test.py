@@ -308,6 +308,34 @@ class StartTime(DeliveryTest):
         self.assertEqual(self.cli("watch", "--from", "2999-01-01", check=False, timeout=30).returncode, 2)
 
 
+class Live(DeliveryTest):
+
+    def test_live_events_have_their_own_id_and_are_not_retried(self):
+        hook = self.webhook()
+        self.cli("touch", "/in/a.log", "/in/b.txt")
+        sender = self.sender("watch", "/in", "--live", "--name", "live", "--kind", "file.grown", "--match", "*.log",
+                             "--to", hook.url, "--tries", "1", "--dead", "/dead")
+
+        def live():
+            return [request for request in hook.requests if request.body["index"] == 0]
+
+        def append_until(count):
+            for name in "b.txt", "a.log":
+                self.cli("rappend", f"/in/{name}", stdin=b"record\n")
+            return len(live()) >= count
+
+        hook.answer = lambda request: 503 if request.body["index"] == 0 and len(live()) == 1 else 204
+        wait_for("live events after a failed one", lambda: append_until(3), 120)
+        sender.process.terminate()
+        self.assertEqual(sender.wait_exit(), 130)
+        self.assertIn("live events are dropped", sender.log())
+        self.assertEqual({request.body["path"] for request in hook.requests}, {"/in/a.log"})
+        ids = [request.headers["ce-id"] for request in live()]
+        self.assertEqual(ids, list(dict.fromkeys(request.body["id"] for request in live())))
+        self.assertEqual(self.cli("test", "-e", "/dead", check=False).returncode, 1)
+        self.assertGreater(self.cluster.json("cursor", "ls")[0]["index"], 0)
+
+
 class Manual(DeliveryTest):
 
     def test_the_examples_of_the_guide(self):

@@ -16,11 +16,6 @@ std::string event_as_json(const bus::Event& event) {
   return json_text(whole);
 }
 
-// A live event has no position.
-std::string identity_of(const bus::Event& event) {
-  return event.index == 0 ? client::event_json(event).value("id", "") : event.position().text();
-}
-
 std::string failure_of(const Result<DeliveryOutcome>& outcome) {
   return outcome ? outcome->failure : outcome.error().message;
 }
@@ -80,7 +75,7 @@ Result<Delivery> EventSender::delivery_of(const bus::Event& event) {
   }
   const std::string job = job_id(event).text();
   return Delivery{.body = event_as_json(event) + "\n",
-                  .id = event.index == 0 ? identity_of(event) : job,
+                  .id = event.is_live() ? event.identity() : job,
                   .cluster = cluster_,
                   .type = event.kind,
                   .path = event.path,
@@ -93,7 +88,7 @@ Result<Delivery> EventSender::delivery_of(const bus::Event& event) {
 }
 
 ClientId EventSender::job_id(const bus::Event& event) const {
-  return client::job_id_of(fmt::format("{} {} {}", cluster_.text(), identity_of(event), cursor_));
+  return client::job_id_of(fmt::format("{} {} {}", cluster_.text(), event.identity(), cursor_));
 }
 
 bool EventSender::set_aside(const bus::Event& event, std::string_view failure) {

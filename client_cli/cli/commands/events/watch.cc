@@ -73,7 +73,7 @@ Result<> move_cursor(Watching& watching, Duration interval) {
 }
 
 void mark_done(Watching& watching, const bus::Event& event) {
-  if (event.index == 0) return;  // a live event has no position
+  if (event.is_live()) return;  // a live event has no position
   watching.done = event.position();
   watching.behind = !watching.subscription.cursor.empty();
 }
@@ -93,7 +93,7 @@ Result<> deliver(Watching& watching, const Events& events, std::uint64_t& count)
   const auto before_pause = [&watching] { (void)move_cursor(watching, 0s); };
   for (auto event = events.begin(); event != events.end() && count > 0; ++event) {
     if (watching.sender->skips(*event)) continue;
-    if (event->index == 0) {
+    if (event->is_live()) {
       const Result<bool> delivered = watching.sender->send_live(*event);
       if (!delivered) return fail(Error(delivered.error()));
       if (*delivered) --count;
@@ -216,6 +216,7 @@ Result<int> run_watch(Session& session, const Arguments& arguments) {
   Subscription& wanted = watching.subscription;
   if (Result<> read = read_selection(watching, arguments); !read) return fail(std::move(read));
   wanted.cursor = arguments.value("name");
+  wanted.live = arguments.has("live");
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   if (Result<> read = read_start(watching, arguments.value("from", "now")); !read) return fail(std::move(read));
@@ -276,6 +277,7 @@ const Command kWatch{
                 {0, "match", "PATTERN", "show only names that match one of these shell patterns", false, true},
                 {0, "exclude", "PATTERN", "leave out files and trees with such names; repeatable", false, true},
                 {0, "ignore-case", "", "patterns ignore the case of ASCII letters"},
+                {0, "live", "", "add events that are not in the log: appends at once, health and the leader"},
                 {'n', "count", "N", "exit after N events"},
                 {0, "exec", "CMD", "pass each event to this command, run with sh -c"},
                 {0, "to", "URL", kToHelp},
