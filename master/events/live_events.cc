@@ -1,9 +1,9 @@
 #include "master/events/live_events.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/mutant.h"
+#include "base/text.h"
 #include "bus/codec/codec.h"
 #include "master/events/event_filter.h"
 
@@ -21,15 +21,11 @@ struct LiveId {
 };
 
 Result<LiveId> parse_live_id(std::string_view text) {
-  const auto parse = [](std::string_view part, std::uint64_t& number, int base) {
-    const auto [end, error] = std::from_chars(std::to_address(part.begin()), std::to_address(part.end()), number, base);
-    return error == std::errc() && end == std::to_address(part.end());
-  };
-  const std::size_t dash = text.find('-');
-  LiveId id;
-  if (dash != std::string_view::npos && parse(text.substr(0, dash), id.stream, 16) &&
-      parse(text.substr(dash + 1), id.number, 10))
-    return id;
+  if (const std::size_t dash = text.find('-'); dash != std::string_view::npos) {
+    const auto stream = parse_integer<std::uint64_t>(text.substr(0, dash), 16);
+    const auto number = parse_integer<std::uint64_t>(text.substr(dash + 1));
+    if (stream && number) return LiveId{*stream, *number};
+  }
   return fail(Code::invalid_argument, R"(`live` must be "now", or the value of `live` in the previous reply)");
 }
 

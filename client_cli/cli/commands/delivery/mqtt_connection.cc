@@ -1,13 +1,13 @@
 #include "client_cli/cli/commands/delivery/mqtt_connection.h"
 
 #include <mqtt_protocol.h>
-#include <signal.h>
 
 #include <condition_variable>
 #include <mutex>
 #include <random>
 
 #include "base/monitoring/http_connection.h"
+#include "base/runtime/signals_blocked.h"
 #include "client_cli/cli/commands/delivery/mosquitto_library.h"
 
 namespace gfs::cli {
@@ -131,12 +131,8 @@ void MqttConnection::Shared::on_log(mosquitto*, void* self, int level, const cha
 }
 
 MqttConnection::MqttConnection(const Receiver& receiver, Protocol protocol) : shared_(std::make_shared<Shared>()) {
-  // Signals are for the program's first thread.
-  sigset_t signals, before;
-  sigfillset(&signals);
-  pthread_sigmask(SIG_BLOCK, &signals, &before);
+  const SignalsBlocked blocked;  // signals are for the program's first thread
   thread_ = std::thread([shared = shared_, receiver, protocol] { shared->run(receiver, protocol); });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
 MqttConnection::~MqttConnection() {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "base/encoding/percent.h"
+#include "base/text.h"
 
 namespace gfs::cli {
 
@@ -33,8 +33,8 @@ Result<> parse_login(std::string_view login, ReceiverAddress& address) {
 
 Result<> parse_host_and_port(std::string_view text, ReceiverAddress& address) {
   if (const std::size_t colon = text.rfind(':'); colon != text.npos && !text.ends_with(']')) {
-    const auto [end, error] = std::from_chars(text.begin() + colon + 1, text.end(), address.port);
-    if (error != std::errc() || end != text.end() || address.port == 0)
+    address.port = parse_integer<std::uint16_t>(text.substr(colon + 1)).value_or(0);
+    if (address.port == 0)
       return fail(Code::invalid_argument, "the port must be from 1 to 65535; in a password, write / as %2F");
     text = text.substr(0, colon);
   }

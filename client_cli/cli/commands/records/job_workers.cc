@@ -9,6 +9,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/runtime/signals_blocked.h"
 #include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/commands/records/process_tree.h"
 #include "client_cli/cli/commands/records/record_output.h"
@@ -116,14 +117,12 @@ Task<> JobWorkers::check_dead_letter(Filesystem& filesystem) {
 }
 
 void JobWorkers::run_workers() {
-  // Start the workers with all signals blocked, so that signals are delivered to this thread.
-  sigset_t signals, before;
-  sigfillset(&signals);
-  pthread_sigmask(SIG_BLOCK, &signals, &before);
   std::vector<std::thread> workers;
   working_ = options_.workers;
-  for (const auto& target : targets_) workers.emplace_back([this, &target] { work(target.get()); });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  for (const auto& target : targets_) {
+    const SignalsBlocked blocked;  // signals are for this thread
+    workers.emplace_back([this, &target] { work(target.get()); });
+  }
   std::unique_lock lock(mutex_);
   const auto ended = [this] { return working_ == 0; };
   while (!changed_.wait_for(lock, 50ms, ended) && !interrupted()) reap_orphans();
