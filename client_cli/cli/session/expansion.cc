@@ -18,7 +18,7 @@ std::vector<std::string_view> components_of(std::string_view pattern) {
 }
 
 std::string below_directory(const std::string& directory, std::string_view name) {
-  return directory.empty() ? std::string(name) : join(directory, name);
+  return directory.empty() ? std::string(name) : transfer::join(directory, name);
 }
 
 class Search {
