@@ -1,7 +1,7 @@
 // WaitingWriters: the clients that are waiting for a writable chunk, or have had no time to use it yet.
 //
 // After a snapshot, a writer needs about ten round trips and a copy of its chunk. If the next snapshot came sooner, the
-// writer would start over forever. Schedules therefore yield to these writers.
+// writer would start over forever. Schedules therefore yield to these writers, and so do jobs that freeze their files.
 //
 // Owned by Layout; lives on its loop.
 #pragma once

@@ -11,6 +11,8 @@ namespace {
 
 // Slow disks must be able to finish within it. A writer would otherwise replace each frozen version before it is used.
 constexpr Duration kActivationTime = 30s;
+// After this time the job is postponed, because the worker's request must not time out.
+constexpr Duration kYieldTime = 2s;
 
 }  // namespace
 
@@ -33,6 +35,9 @@ Task<std::unique_ptr<WriteBarrier::Hold>> WriteBarrier::raise(InodeId file) {
 }
 
 Task<> WriteBarrier::freeze(InodeId file) {
+  // A writer's request is a change, which brings the next job. That job must not take the version away again.
+  Executor& executor = endpoint_.executor();
+  co_await with_deadline(executor, executor.now() + kYieldTime, "waiting for a writer", layout_.writers.yield_to(file));
   const Hold hold(layout_, file);
   std::vector<Task<>> freezes;
   for (const ChunkHandle handle : chunks_to_check(file)) freezes.push_back(freeze_chunk(handle));

@@ -166,8 +166,23 @@ TEST_F(RemovalProof, SlowDisksStarveNeitherTheJobNorTheWriter) {
   const Instant began = world.now();
   feed.emplace(scene.client(), kTop, client::GroupSettings{.group = "g", .lease = 1h, .remove = true});
   EXPECT_TRUE(run(feed->next()));
-  EXPECT_LT(world.now() - began, 20s);
+  EXPECT_LT(world.now() - began, 40s);
   EXPECT_TRUE(world.run_until([&] { return written.has_value(); }, 60s) && *written);
+}
+
+TEST_F(RemovalProof, AJobLeavesAWaitingWriterItsNewVersion) {
+  UnclaimedWriter writer = store("file");
+  restart_chunkservers();
+  const Version before = layout().version;
+  for (int i = 0; i < 3; ++i) scene.cluster.disk(i).set_faults({.sync_fixed = 1500ms});
+  feed.emplace(scene.client(), kTop, client::GroupSettings{.group = "g", .lease = 1h, .remove = true});
+  TaskGroup working;
+  std::optional<Result<>> written;
+  working.spawn(writer.write(5, "!"), [&written](Result<> result) { written = std::move(result); });
+  world.run_for(500ms);
+  working.spawn(feed->next(), [](const Result<client::Job>& /*job*/) {});
+  ASSERT_TRUE(world.run_until([&] { return written.has_value(); }, 60s) && *written);
+  EXPECT_EQ(layout().version.value, before.value + 1);
 }
 
 TEST_F(RemovalProof, ASnapshotHidesNoOverwrite) {
