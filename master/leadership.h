@@ -155,7 +155,7 @@ class Leadership {
   Mounts mounts_;
   OperationsService operations_;
   AdminService admin_;
-  LiveEvents live_{executor_, endpoint_.random(), journal_, replica_.events, [this] { return describe_leader(); }};
+  LiveEvents live_{executor_, endpoint_.random(), replica_.events, [this] { return describe_leader(); }};
   LiveSizes live_sizes_{state_, servers_, layout_, live_, endpoint_};
   EventService events_;
   QueueService groups_;

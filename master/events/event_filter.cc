@@ -62,6 +62,7 @@ void hide_outside(std::string_view directory, bus::Event& event) {
     path->clear();
     *parent = {};
   }
+  event.machine.clear();
 }
 
 }  // namespace gfs::master

@@ -72,7 +72,7 @@ Task<> EventService::run() {
     head.epoch = events_.last().epoch;
     head.index = events_.last().index;
     head.kind = "head";
-    head.time_ms = journal_.now();
+    head.time_ms = endpoint_->executor().wall_now();
     publish(head);
   }
 }
@@ -91,7 +91,7 @@ void EventService::publish(const bus::Event& event) {
 
 void EventService::notice(bus::Event event) {
   event.epoch = event.index = 0;
-  event.time_ms = journal_.now();
+  event.time_ms = endpoint_->executor().wall_now();
   event.machine = server_name(state_, event.server);
   publish(event);
   if (live_.is_wanted(LiveEvents::Topic::notices)) live_.add(LiveEvents::Topic::notices, std::move(event));

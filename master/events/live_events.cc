@@ -52,7 +52,7 @@ std::uint64_t LiveEvents::add(Topic topic, bus::Event event) {
 
 const LiveEvents::Entry& LiveEvents::append(Topic topic, bus::Event event) {
   event.id = id_of(++last_);
-  event.time_ms = journal_.now();
+  event.time_ms = executor_.wall_now();
   Bytes encoded = bus::encode(event);
   return entries_[last_] = {topic, log_.last(), std::move(event), std::move(encoded)};
 }

@@ -18,9 +18,9 @@
 #include <string>
 
 #include "base/random.h"
+#include "base/runtime/executor.h"
 #include "base/runtime/wait_list.h"
 #include "master/events/event_log.h"
-#include "master/journal/journal.h"
 
 namespace gfs::master {
 
@@ -30,9 +30,8 @@ class LiveEvents {
   enum class Topic : std::uint8_t { sizes, health, notices };
 
   // `leader` returns the machine and the address of this master.
-  LiveEvents(Executor& executor, Random& random, Journal& journal, const EventLog& log,
-             std::function<bus::Event()> leader)
-      : executor_(executor), random_(random), journal_(journal), log_(log), leader_(std::move(leader)) {}
+  LiveEvents(Executor& executor, Random& random, const EventLog& log, std::function<bus::Event()> leader)
+      : executor_(executor), random_(random), log_(log), leader_(std::move(leader)) {}
   ~LiveEvents() { executor_.cancel(releasing_); }
   LiveEvents(const LiveEvents&) = delete;
   LiveEvents& operator=(const LiveEvents&) = delete;
@@ -88,7 +87,6 @@ class LiveEvents {
   // Set once.
   Executor& executor_;
   Random& random_;
-  Journal& journal_;
   const EventLog& log_;
   const std::function<bus::Event()> leader_;
 

@@ -68,7 +68,8 @@ Result<> check_inside(const Namespace& names, const bus::Caller& caller, const b
     if (!directory) return fail(Error(directory.error()));
   }
   const auto outside = [&who](std::string_view what) {
-    return fail(Code::not_allowed, "{}: the key of {} is only for what is in {}", what, who.name, who.path);
+    return fail(Code::not_allowed, "{}: the key of {} is only for what is in {}", what.empty() ? "/" : what, who.name,
+                who.path);
   };
   // A copy may wait before it resolves its source, and by then the snapshot's name may belong to another key.
   const bool copies = !places.below.empty() || places.snapshot;

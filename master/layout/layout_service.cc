@@ -420,12 +420,16 @@ bool LayoutService::awaits_members(ChunkHandle handle, const Chunk& chunk) const
   if (std::ranges::none_of(configuration.members, is_missing) &&
       std::ranges::none_of(configuration.settled_members, is_missing))
     return false;
-  const auto is_healthy = [&](ServerId server) {
-    return !is_missing(server) && servers_.replica(server, handle, false) == ServerTable::Replica::ok &&
-           layout_.health.counts(server, handle, configuration);
+  // After an election, the servers that are about to register or to report may well have good replicas.
+  const auto may_be_healthy = [&](ServerId server) {
+    const ServerTable::Replica replica = servers_.replica(server, handle, false);
+    return !is_missing(server) &&
+           (replica == ServerTable::Replica::unknown ||
+            (replica == ServerTable::Replica::ok && layout_.health.counts(server, handle, configuration)));
   };
-  return std::ranges::none_of(configuration.members, is_healthy) ||
-         servers_.count_up(now) < layout_.placer.minimum(chunk.inode, chunk.goal);
+  const auto present = std::ranges::count_if(servers_.all(), [&](const auto& one) { return !is_missing(one.first); });
+  return std::ranges::none_of(configuration.members, may_be_healthy) ||
+         std::cmp_less(present, layout_.placer.minimum(chunk.inode, chunk.goal));
 }
 
 void LayoutService::describe_failed_salvage(bus::ChunkLayout& layout, const Inode& file, const Chunk& chunk) {

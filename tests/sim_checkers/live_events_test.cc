@@ -1,5 +1,6 @@
 // What live events cost, and how they degrade. The simulation of live events checks them under faults.
 #include "bus/messages/cluster/chunk_growth.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/subscriber.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
@@ -87,6 +88,33 @@ TEST_F(LiveSubscriber, TheSizeFollowsARenameAndEndsWithATruncation) {
   ASSERT_TRUE(world.run(filesystem->truncate("/moved", 5), 60s));
   world.run_for(100ms);
   EXPECT_EQ(next(), Texts{"file.truncated /moved 5"});
+}
+
+TEST_F(LiveSubscriber, EventsHaveTheTimeOfDay) {
+  subscribe();
+  cluster->step_wall("master", 1h);
+  append();
+  const std::vector<bus::Event> events = world.run(subscriber->next(100ms), 60s).value();
+  EXPECT_NEAR(events.at(0).time_ms - node.wall_now(), 3'600'000, 60'000);
+}
+
+// A reader that is told to stop at the synced length would not reach the size that a subscriber has heard of.
+TEST_F(LiveSubscriber, ReplicasThatAreNotReportedYetDoNotShortenAFile) {
+  const InodeId inode = world.run(filesystem->stat("/log"), 60s).value().inode;
+  network.set_message_faults([](const std::string& from, const std::string&, const bus::Frames& frames) {
+    const Result<bus::Envelope> header = bus::decode<bus::Envelope>(frames.envelope);
+    const bool is_lost = from != "cs0" && header && header->kind == bus::ReportChunks::kind;
+    return bus::SimNetwork::Odds{.loss = is_lost ? 1.0 : 0.0};
+  });
+  cluster->kill_master();
+  cluster->start_master();
+  ASSERT_TRUE(world.run_until([this] { return cluster->registered(0); }, 60s));
+  cluster->kill_chunkserver(0);
+  client::Context& context = filesystem->parts().context;
+  for (int i = 0; i < 20; ++i, world.run_for(100ms)) {
+    const bus::LocateForRead ask{inode, 0, 1};
+    EXPECT_EQ(world.run(context.master.ask(ask, "locate", context.deadline()), 60s).value().layout.at(0).synced, -1);
+  }
 }
 
 struct MasterWithoutLiveEvents {

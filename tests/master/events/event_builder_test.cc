@@ -73,7 +73,9 @@ TEST_F(EventBuilderTest, NamesTheDirectoriesWhoseEntriesChange) {
   bus::Event renamed = events.at(0);
   EXPECT_EQ(renamed.parent, Namespace::kRoot);
   EXPECT_EQ(renamed.target_parent, directory);
+  renamed.machine = "pi1";
   hide_outside("/a", renamed);
+  EXPECT_EQ(renamed.machine, "");
   EXPECT_EQ(renamed.parent, InodeId{});
   EXPECT_EQ(renamed.target_parent, directory);
   events_of(SnapshotOp{"/a", "first", true});
