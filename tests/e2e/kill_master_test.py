@@ -84,6 +84,8 @@ class KillMaster(ClusterTest):
                 self.assertLessEqual(len(whole["checkpoints"]), 3)  # the oldest goes when the new one is there
                 self.assertEqual(self.state_of(directory), self.state_of(archive.copy))
                 self.cluster.master.start().wait_ready()
+            first_segment = os.path.join(directory, "log", f"{1:016x}.log")
+            wait_for("the log to be trimmed", lambda: not os.path.exists(first_segment), 120)
         finally:
             stop.set()
             archive.stopped.set()
@@ -95,7 +97,6 @@ class KillMaster(ClusterTest):
             there = set(self.cluster.cli("ls", f"/c{client}").stdout.decode().split())
             self.assertEqual([name for name in acknowledged[client] if name not in there], [])
         self.assertGreater(len(checkpoints), 0)
-        self.assertNotIn(f"{1:016x}.log", os.listdir(os.path.join(directory, "log")), "the log was trimmed")
         names = sum(map(len, acknowledged))
         print(f"{kills} kills, {len(checkpoints)} checkpoints seen, {names} acknowledged names, all there")
 
