@@ -277,6 +277,8 @@ TEST_F(FetchTest, VersionsThatDoNotFitStayAsTheyAreUntilTheNextFetch) {
 }
 
 struct FetchQuotaTest : FetchTest {
+  FetchQuotaTest() { plan.trash = 24h; }
+
   // The quota has room for one version of each file. The first loser fits too, but then the last file does not.
   void fetch_with_quota_on(const std::string& directory) {
     store("a", old_text);
@@ -292,6 +294,14 @@ struct FetchQuotaTest : FetchTest {
     EXPECT_TRUE(text("a") + text("db") + text("z") == new_text + header + new_text + new_text) << said;
   }
 
+  // Returns the paths of the removed files.
+  std::string trash() {
+    std::string paths;
+    const bus::ListTrash::Reply page = world.run(filesystem->trash_page(), 60s).value();
+    for (const auto& item : page.items) paths += item.files == 0 ? "" : item.path + " ";
+    return paths;
+  }
+
   const std::string old_text = std::string(1000, 'o'), new_text = std::string(1000, 'n');
 };
 
@@ -305,8 +315,73 @@ TEST_F(FetchQuotaTest, KeptVersionsMoveToTheRoot) {
 
 TEST_F(FetchQuotaTest, KeptVersionsGoToTheTrashIfTheRootHasTheQuota) {
   fetch_with_quota_on("/");
-  EXPECT_TRUE(said.contains("kept in the trash")) << said;
-  EXPECT_FALSE(health().contains("GFS_FILES_IN_DOUBT"));
+  EXPECT_TRUE(said.contains("in the trash")) << said;
+  EXPECT_FALSE(trash().empty());
+}
+
+TEST_F(FetchQuotaTest, AnOpenFileThatAnOpenCopyReplacesIsInTheTrash) {
+  const auto leave_open = [this](const std::string& text) {
+    store("next", text);
+    run(transfer::cluster_target(*filesystem, "/d")->replace("next", "file", {.incomplete = true}));
+  };
+  leave_open(old_text);
+  back_up();
+  leave_open(new_text);
+  copy_to("usb");
+  restore();
+  run(filesystem->set_directory_policy("/", {.trash_ms = to_ms(24h), .quota_bytes = 1500}));
+  EXPECT_EQ(fetch("usb"), 0U) << said;
+  EXPECT_TRUE(text("file") == new_text) << said;
+  EXPECT_EQ(trash(), "/d/file ") << said;
+}
+
+TEST_F(FetchQuotaTest, AJournalThatCannotBeKeptLeavesNothingBehind) {
+  store("db", header + "old");
+  store("db-wal", old_text);
+  store("db-shm", "index");
+  back_up();
+  store("db", header + "new");
+  store("db-wal", new_text);
+  copy_to("usb");
+  restore();
+  run(filesystem->set_directory_policy("/d", {.quota_bytes = 1500}));
+  EXPECT_EQ(fetch("usb"), 0U) << said;
+  EXPECT_TRUE(text("db-wal") == new_text && get("/.gfs-fetch.kept/1/d/1/db-wal").value_or("") == old_text) << said;
+}
+
+TEST_F(FetchQuotaTest, KeptVersionsStayIfMovingThemMakesNoRoom) {
+  store("a", "old");
+  run(filesystem->make_directory("/d/sub"));
+  back_up();
+  store("a", "new");
+  store("sub/large", new_text);
+  copy_to("usb");
+  restore();
+  for (const char* directory : {"/", "/d/sub"}) {
+    run(filesystem->set_directory_policy("/", {.quota_bytes = 1'000'000}));
+    run(filesystem->set_directory_policy(directory, {.quota_bytes = 500}));
+    EXPECT_EQ(fetch("usb"), 1U) << said;
+    EXPECT_EQ(kept("1/a"), "old") << said;
+    EXPECT_TRUE(health().contains("/d/.gfs-fetch.kept"));
+  }
+}
+
+TEST_F(FetchQuotaTest, ADatabaseWhoseCopyDoesNotFitKeepsItsName) {
+  store("db", header + "old");
+  store("db-wal", old_text);
+  back_up();
+  store("db", header + new_text + new_text);
+  copy_to("usb");
+  restore();
+  for (const auto& [directory, quota] : {std::pair("/", 1500), {"/", 500}, {"/d", 500}}) {
+    run(filesystem->set_directory_policy(directory, {.quota_bytes = quota}));
+    EXPECT_EQ(fetch("usb"), 1U) << said;
+    EXPECT_TRUE(text("db") + text("db-wal") == header + "old" + old_text) << said;
+    run(filesystem->set_directory_policy(directory, {}));
+  }
+  EXPECT_TRUE(said.contains("raise the quota") && !said.contains("trash")) << said;
+  EXPECT_EQ(fetch("usb"), 0U) << said;
+  EXPECT_EQ(kept("1/db"), header + "old");
 }
 
 TEST_F(FetchTest, WithoutATrashAQuotaDestroysNoVersion) {

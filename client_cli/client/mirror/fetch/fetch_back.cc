@@ -30,6 +30,14 @@ bool is_below_any(const std::string& name, const std::set<std::string>& director
   return false;
 }
 
+bool is_over_quota(const Result<>& done) { return !done && done.error().code == Code::quota_exceeded; }
+
+// No quota refuses to cancel a recent removal. An older one is an ordinary undelete.
+Task<> put_back(Filesystem& filesystem, InodeId item, std::string path) {
+  if (!co_await filesystem.restore_trash(item, path, false, true).outcome())
+    (void)co_await filesystem.restore_trash(item, std::move(path));
+}
+
 // Where the versions go that lose their names. They count against quotas, and leave the fetched directory when a file
 // needs their room: for the root of the cluster, or else for the trash. Its functions take and return whole paths.
 class KeptDirectory {
@@ -38,41 +46,51 @@ class KeptDirectory {
       : options_(options), filesystem_(filesystem), cluster_(cluster) {}
 
   Task<> begin() { number_ = co_await free_number(top_); }
-  // Each fetch that keeps versions has a number.
-  int number() const { return number_; }
-  bool is_inside() const { return where_ == Where::inside; }
-  bool is_trash() const { return where_ == Where::trash; }
+  int number() const { return number_; }  // each fetch that keeps versions has one
+  bool is_inside() const { return top_ == transfer::join(options_.source, kFetchKeptName); }
   bool is_used() const { return is_used_ || number_ > 1; }
 
   // The master reports the new directory in its health.
   Task<std::string> make_place(std::string name) {
     is_used_ = true;
-    const std::string place = fmt::format("{}/{}/{}", top_, number_, name);
-    co_await make_parents(place);
-    co_return place;
+    co_await make_parents(transfer::join(own(), name));
+    co_return transfer::join(own(), name);
   }
 
-  // No version may be on its way meanwhile.
-  Task<> move_out() {
-    const Result<bus::GetPolicy::Reply> root = co_await filesystem_.policy("/").outcome();
-    if (!root && root.error().code != Code::not_allowed) co_await fail(root.error());
-    co_await remove_if_empty();
-    std::string from = top_;
-    if (root && root->own.quota_bytes < 0 && root->own.quota_files < 0 && options_.source != "/") {
-      const std::string shared = transfer::join("/", kFetchKeptName);
-      const std::string outside = fmt::format("{}/{}{}", shared, co_await free_number(shared), options_.source);
-      co_await make_parents(outside);
-      if (co_await cluster_.find(from)) co_await cluster_.rename(from, outside);
-      top_ = outside;
-      where_ = Where::root;
-    } else {
-      if (!co_await has_trash(options_.source)) co_return;
-      from += fmt::format("/{}", number_);  // earlier fetches have promised that their versions stay
-      co_await cluster_.remove(from);
-      where_ = Where::trash;
+  // Returns the directory whose quota has refused, if kept versions count against that quota, or else "".
+  std::string shared_quota(const Result<>& done) const {
+    for (std::string above = top_; is_used() && is_over_quota(done) && above != "/";) {
+      above = transfer::parent_of(above);
+      if ((" " + done.error().message).contains(fmt::format(" {} may hold ", above))) return above;
     }
-    options_.warn(fmt::format("a quota has no room for {}, so these versions are kept in {}", from,
-                              is_trash() ? "the trash until they expire" : top_));
+    return "";
+  }
+
+  // Returns false if the key or the root's quota forbids it. For both moves, no version may be on its way meanwhile.
+  Task<bool> move_to_root() {
+    co_await remove_if_empty();
+    const std::string shared = transfer::join("/", kFetchKeptName);
+    const int number = (co_await free_number(shared).outcome()).value_or(1);
+    const std::string outside = fmt::format("{}/{}{}", shared, number, options_.source);
+    Result<> made = co_await make_parents(outside).outcome();
+    if (is_over_quota(made) || (!made && made.error().code == Code::not_allowed)) co_return false;
+    co_await std::move(made);
+    if (co_await cluster_.find(top_)) co_await cluster_.rename(top_, outside);
+    options_.warn(fmt::format("a quota has no room for {}, so these versions are kept in {}", top_, outside));
+    top_ = outside;
+    co_return true;
+  }
+
+  // This fetch's versions stay in the trash only if `attempt` succeeds. Earlier fetches have promised that theirs stay.
+  Task<> move_to_trash_for(std::function<Task<>()> attempt) {
+    co_await remove_if_empty();
+    if (!co_await cluster_.find(own()) || !co_await has_trash(own())) co_return co_await attempt();
+    const InodeId item = (co_await filesystem_.remove(own(), true)).item;
+    Result<> done = co_await attempt().outcome();
+    if (done) co_return options_.warn("a quota has no room for " + own() + ", so it is in the trash until it expires");
+    co_await remove_if_empty(false);
+    co_await put_back(filesystem_, item, own());
+    co_await std::move(done);
   }
 
   Task<bool> has_trash(std::string directory) {
@@ -80,15 +98,15 @@ class KeptDirectory {
   }
 
   // A version that did not fit has left its directories.
-  Task<> remove_if_empty() {
-    for (const std::string& path : {fmt::format("{}/{}", top_, number_), outermost(top_)}) {
+  Task<> remove_if_empty(bool with_top = true) {
+    for (const std::string& path : {own(), with_top ? outermost(top_) : own()}) {
       if (is_used() && co_await cluster_.find(path) && co_await cluster_.count_files(path) == 0)
         co_await cluster_.remove(path);
     }
   }
 
  private:
-  enum class Where : std::uint8_t { inside, root, trash };
+  std::string own() const { return fmt::format("{}/{}", top_, number_); }
 
   static std::string outermost(const std::string& path) {
     return path.substr(0, path.find(kFetchKeptName) + kFetchKeptName.size());
@@ -110,7 +128,6 @@ class KeptDirectory {
   Filesystem& filesystem_;
   Target& cluster_;
   std::string top_ = transfer::join(options_.source, kFetchKeptName);
-  Where where_ = Where::inside;
   int number_ = 1;
   bool is_used_ = false;
 };
@@ -162,14 +179,13 @@ class FetchBack {
   }
 
  private:
+  using Winner = Verdict::Winner;
   struct Limited {
     WallMs written_ms = 0;
     std::string name;
     std::uint64_t bytes = 0;
     auto operator<=>(const Limited&) const = default;
   };
-
-  using Winner = Verdict::Winner;
 
   void note_failure(const std::string& text) {
     options_.warn(text);
@@ -270,17 +286,16 @@ class FetchBack {
       Result<> done = co_await fetch_within_quota(entries[number], fit).outcome();
       // Older files have to expire first.
       Executor& executor = filesystem_.executor();
-      while (fit && !done && done.error().code == Code::quota_exceeded && executor.now() < last_progress_ + 1min) {
+      while (fit && is_over_quota(done) && executor.now() < last_progress_ + 1min) {
         co_await executor.sleep(2s);
         done = co_await fetch_within_quota(entries[number], fit).outcome();
       }
       if (done) last_progress_ = executor.now();
       if (done) co_return;
       if (client::is_temporary(done.error().code) && !co_await source_.find("").outcome()) outage = done.error();
-      if (!outage) {
-        const Result<> intact = co_await restore_check_.run(filesystem_).outcome();
-        if (!intact) outage = intact.error();
-      }
+      const Result<> intact = outage ? Result<>() : co_await restore_check_.run(filesystem_).outcome();
+      if (!intact) outage = intact.error();
+      if (is_over_quota(done)) done.error().message += "; raise the quota and fetch again";
       note_failure(fmt::format("cannot fetch {}: {}", source_.path(entries[number].name), done.error().message));
     };
     co_await transfer::for_each(entries.size(), 1, [&](std::size_t number) { return fetch_one(number, true); });
@@ -289,17 +304,21 @@ class FetchBack {
     if (outage) co_await fail(*std::move(outage));
   }
 
+  // After a refusal the entry is fetched alone, so that no other entry takes the room that is made for it.
   Task<> fetch_within_quota(Entry copy, bool fits) {
-    const bool was_inside = kept_.is_inside();
-    Result<> done = co_await with_slot(running_, fetch(copy, fits)).outcome();
-    if (done || done.error().code != Code::quota_exceeded || !was_inside || !kept_.is_used())
-      co_return co_await std::move(done);
+    Result<> done = co_await with_slot(running_, fetch(copy, fits, false)).outcome();
+    if (!is_over_quota(done) || !kept_.is_used()) co_return co_await std::move(done);
     const Semaphore::Held alone = co_await running_.take(transfer::kInFlight);
-    if (kept_.is_inside()) co_await kept_.move_out();
-    co_await fetch(std::move(copy), fits);
+    done = co_await fetch(copy, fits, false).outcome();
+    const bool is_below_root = kept_.shared_quota(done).size() > 1;
+    if (is_below_root && co_await kept_.move_to_root()) done = co_await fetch(copy, fits, false).outcome();
+    const std::function<Task<>()> with_trash = [&] { return fetch(copy, fits, true); };
+    if (!kept_.shared_quota(done).empty()) done = co_await with_trash().outcome();
+    if (!kept_.shared_quota(done).empty()) done = co_await kept_.move_to_trash_for(with_trash).outcome();
+    co_await std::move(done);
   }
 
-  Task<> fetch(Entry copy, bool fits) {
+  Task<> fetch(Entry copy, bool fits, bool may_use_trash) {
     if (!copy.special.empty() || is_below_any(copy.name, unusable_)) co_return;
     if (copy.is_directory()) unusable_.insert(copy.name);  // until it is known not to be a link
     const std::optional<Entry> present = co_await source_.find(copy.name);
@@ -320,7 +339,7 @@ class FetchBack {
     if (ours.files.empty()) co_return co_await fetch_version(theirs, copy.name);
     const Verdict verdict = ours.has_main() ? co_await choice_.decide(theirs, ours) : Verdict{Winner::copy};
     if (verdict.winner == Winner::copy || verdict.winner == Winner::undecided)
-      co_return co_await replace(std::move(ours), theirs, verdict);
+      co_return co_await replace(std::move(ours), theirs, verdict, may_use_trash);
     if (verdict.winner == Winner::source) {
       const std::string kept = verdict.loser_is_prefix ? "" : co_await keep_copy(theirs, copy.name);
       options_.warn(
@@ -399,7 +418,7 @@ class FetchBack {
     co_return kept ? "; the copy is in " + *place : "; only the mirror has the copy: " + kept.error().message;
   }
 
-  Task<> replace(FileVersion present, FileVersion copy, Verdict verdict) {
+  Task<> replace(FileVersion present, FileVersion copy, Verdict verdict, bool may_use_trash) {
     const bool is_undecided = verdict.winner == Winner::undecided;
     CHECK(is_undecided || verdict.winner == Winner::copy, "only a version that has lost gives up its name");
     const std::string path = source_.path(present.name);
@@ -412,20 +431,17 @@ class FetchBack {
     if (verdict.loser_is_prefix) {
       CHECK(present.files.size() == 1 && !is_undecided, "only a single file can be a prefix of its copy");
       co_await fetch_version(std::move(copy), present.name);
-    } else if (!is_undecided && kept_.is_trash() && co_await kept_.has_trash(transfer::parent_of(path))) {
-      options_.warn(fmt::format("{} as it was goes to the trash", path));
-      for (const Entry& file : copy.is_database ? present.files : std::vector<Entry>())
-        co_await into_->remove(file.name);
-      co_await fetch_version(std::move(copy), present.name);
     } else {
-      const std::string kept = is_undecided && !kept_.is_inside() ? "" : co_await kept_.make_place(present.name);
+      const bool uses_trash = may_use_trash && !is_undecided && co_await kept_.has_trash(transfer::parent_of(path));
+      const bool has_place = is_undecided ? kept_.is_inside() && !may_use_trash : !uses_trash;
+      const std::string kept = has_place ? co_await kept_.make_place(present.name) : "";
       const std::string beside = is_undecided ? co_await place_beside(present.name) : "";
       const std::string place = is_undecided ? source_.path(beside) : kept;
-      const bool is_atomic = !is_undecided && !copy.is_database && present.main().is_plain_file();
-      co_await displace(present, std::move(copy), place, is_atomic);
+      co_await displace(present, std::move(copy), place, is_undecided);
       if (is_undecided && !kept.empty()) co_await link_to(beside, std::string(transfer::below(options_.source, kept)));
       said += fmt::format("{}{} {} is now {}", said.empty() ? "" : "; ", path,
-                          is_undecided ? "may have later writes than its copy, so that version" : "as it was", place);
+                          is_undecided ? "may have later writes than its copy, so that version" : "as it was",
+                          uses_trash ? "in the trash until it expires, because of a quota" : place);
     }
     if (!said.empty()) options_.warn(said);
     if (present.main().is_plain_file()) co_await policy.apply(filesystem_, path);
@@ -436,32 +452,45 @@ class FetchBack {
     for (std::string above = parent_name(name); !above.empty(); above = parent_name(above)) target.insert(0, "../");
     const Entry link{{.name = std::move(name), .type = FileType::link, .target = std::move(target)}};
     Result<> made = co_await into_->make_link(link, false).outcome();
-    if (made || made.error().code != Code::quota_exceeded) co_await std::move(made);
+    if (!is_over_quota(made)) co_await std::move(made);
   }
 
-  // The journals reach their place before the main file, and the name is missing while they change. So an interrupted
-  // fetch leaves no mixture, and is repeated. With `is_atomic`, the name always shows one of the two versions.
-  Task<> displace(FileVersion present, FileVersion copy, std::string place, bool is_atomic) {
-    CHECK(place != source_.path(present.name) && (!is_atomic || present.files.size() == 1),
-          "a displaced version stays whole");
-    for (const Entry& file : present.files | std::views::reverse) {
-      const std::string from = source_.path(file.name), to = place + present.suffix_of(file);
-      if (MUTANT("fetch_drops_journals") && file.name != present.name) continue;
-      co_await (file.name == present.name && !is_atomic ? cluster_->rename(from, to) : cluster_->link(from, to));
+  // Gives the copy the name, once the whole present version is at `place`. If that is "", only the trash keeps it. The
+  // name is missing while journals change, so an interrupted fetch leaves no mixture. A refused step undoes the others.
+  Task<> displace(FileVersion present, FileVersion copy, std::string place, bool is_beside) {
+    CHECK(place != source_.path(present.name), "a displaced version gets another name");
+    const bool moves = !place.empty() && (is_beside || !present.main().is_plain_file());
+    // An open file that replaces an open file bypasses the trash.
+    const bool is_atomic = !moves && !copy.is_database && (!place.empty() || !copy.main().incomplete);
+    std::vector<std::string> clones;
+    std::map<std::string, InodeId, std::greater<>> removed;  // trash items by suffix, so the main file comes last
+    const auto exchange = [&]() -> Task<> {
+      for (const Entry& file : present.files | std::views::reverse) {
+        if (place.empty() || (file.name == present.name ? moves : MUTANT("fetch_drops_journals"))) continue;
+        co_await cluster_->link(source_.path(file.name), place + present.suffix_of(file));
+        clones.push_back(place + present.suffix_of(file));
+      }
+      for (const Entry& file : present.files | std::views::drop(is_atomic ? 1 : 0)) {
+        const bool is_moved = moves && file.name == present.name;
+        if (is_moved) co_await cluster_->rename(source_.path(file.name), place);
+        const InodeId item = is_moved ? InodeId() : (co_await filesystem_.remove(source_.path(file.name))).item;
+        removed[present.suffix_of(file)] = item;
+      }
+      co_await fetch_version(copy, present.name);
+    };
+    Result<> done = co_await exchange().outcome();
+    if (done || client::is_temporary(done.error().code)) co_return co_await std::move(done);
+    const std::optional<Entry> now = co_await source_.find(present.name);
+    if (now && now->inode != present.main().inode) co_return co_await std::move(done);
+    for (const Entry& file : copy.files | std::views::drop(1))
+      if (removed.size() == present.files.size()) co_await into_->discard(file.name);
+    for (const auto& [suffix, item] : removed) {
+      const std::string path = source_.path(present.name + suffix);
+      co_await (item.value != 0 ? put_back(filesystem_, item, path) : cluster_->rename(place + suffix, path));
     }
-    for (const Entry& file : present.files | std::views::drop(present.has_main() ? 1 : 0))
-      co_await into_->discard(file.name);
-    Result<> fetched = co_await fetch_version(copy, present.name).outcome();
-    if (fetched || client::is_temporary(fetched.error().code)) co_return co_await std::move(fetched);
-    if (const std::optional<Entry> now = co_await source_.find(present.name)) {
-      if (is_atomic && now->inode == present.main().inode) co_await cluster_->discard(place);
-    } else {
-      for (const Entry& file : copy.files | std::views::drop(1)) co_await into_->discard(file.name);
-      for (const Entry& file : present.files | std::views::reverse)
-        co_await cluster_->rename(place + present.suffix_of(file), source_.path(file.name));
-      options_.warn(fmt::format("{} has its old name again", place));
-    }
-    co_await std::move(fetched);
+    for (const std::string& clone : clones) co_await cluster_->discard(clone);
+    if (is_beside && !removed.empty()) options_.warn(fmt::format("{} has its old name again", place));
+    co_await std::move(done);
   }
 
   // What the mirror could not store stays as it is in the source.

@@ -79,6 +79,7 @@ Standing SourceHistory::compare_with(bus::EventPosition done, bus::EventPosition
 }
 
 // The files in a moved directory keep their ctimes. The directory kPartsName exists for as long as a fetch runs.
+// A fetch takes a file back from the trash if its copy does not fit, which is no change of that file.
 Task<> SourceHistory::read_events() {
   constexpr std::size_t kMovesMax = 1 << 18;
   bus::ReadEvents ask{.from = bus::ReadFrom::beginning, .wait_ms = 0};
@@ -94,7 +95,7 @@ Task<> SourceHistory::read_events() {
         if (began) runs_[*began] = event.time_ms;
         began = is_created ? std::optional(event.time_ms) : std::nullopt;
         if (began) runs_[*began] = INT64_MAX;
-      } else if (!is_created && !is_removed && !(began && is_reserved(event.path))) {
+      } else if (!is_created && !is_removed && !(began && (is_reserved(event.path) || event.kind == "file.restored"))) {
         moved_.insert(event.target.empty() ? event.path : event.target);
       }
     }

@@ -1,9 +1,13 @@
 // The names that a mirror uses in its target. transfer::Target says what a name is.
 #pragma once
 
+#include <algorithm>
+#include <ranges>
 #include <string>
 #include <string_view>
 
+#include "base/encoding/hash64.h"
+#include "base/fetch_names.h"
 #include "client_cli/client/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {
@@ -39,9 +43,23 @@ inline const std::string kLostAndFound = "lost+found";
 
 // Whether the name is one of the mirror's own or a cluster's directory of snapshots or uploads, or is below one. A
 // marker deeper in the tree is an ordinary file.
-bool is_reserved(std::string_view name);
-std::string parent_name(std::string_view name);
+inline bool is_reserved(std::string_view name) {
+  const std::string_view top = name.substr(0, name.find('/'));
+  if (top == kMarkerName || top == kKeptName || top == kOpenName || top == kNextName || top == ".snapshots")
+    return true;
+  return std::ranges::any_of(std::views::split(name, '/'), [](const auto& part) {
+    const std::string_view component(part);
+    return component == kPartsName || component == kTrashName || component == kUploadsName ||
+           component == kFetchKeptName || component.starts_with(kMarkPrefix);
+  });
+}
+inline std::string parent_name(std::string_view name) {
+  const std::size_t slash = name.rfind('/');
+  return slash == std::string_view::npos ? "" : std::string(name.substr(0, slash));
+}
 // Returns the name under which the next copy of a file is built.
-std::string part_name(std::string_view name);
+inline std::string part_name(std::string_view name) {
+  return fmt::format("{}/{:016x}", kPartsName, hash64(name.data(), name.size()));
+}
 
 }  // namespace gfs::mirror

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/encoding/hash64.h"
+#include "base/escape.h"
 #include "bus/messages/client/inode.h"
 #include "client_cli/client/block_sums.h"
-#include "client_cli/client/escape.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/inode_xattrs.h"
 #include "client_cli/client/io/open_file.h"
