@@ -310,6 +310,11 @@ Task<Purged> DiskSet::purge(WallMs before, std::size_t limit) {
   co_return all;
 }
 
+bool DiskSet::is_low(ChunkHandle handle) const {
+  const ChunkStore& store = store_of(handle);
+  return FreeSpace{store.space().capacity, store.room(), settings_.chunk_size}.due_from_quarantine() > 0;
+}
+
 Task<Purged> DiskSet::make_room(Below below, WallMs from) {
   constexpr std::size_t kAtOnce = 512;
   Purged all;

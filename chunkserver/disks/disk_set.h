@@ -123,6 +123,8 @@ class DiskSet {
   std::size_t count() const;
   // no_space: the chunk's disk cannot take this many bytes, and the chunk cannot move to one that can.
   Result<> room_for(ChunkHandle handle, std::uint64_t bytes) const;
+  // Whether the chunk's disk has so little free space that its quarantine is purged early.
+  bool is_low(ChunkHandle handle) const;
   Task<> promise(ChunkHandle handle, Version version, ServerId primary);
   Task<> adopt(ChunkHandle handle, Version version, ServerId primary, bool create);
   Task<std::uint64_t> write(Mutation mutation);

@@ -17,6 +17,7 @@ constexpr Duration kInspectTime = 5s;
 constexpr Duration kFetchTime = 5s;
 constexpr int kTries = 2;
 constexpr Duration kGatheredKept = 10min;
+constexpr Duration kGatheredKeptWhenLow = 15s;  // on a disk that is low on space; writers wait for twice as long
 constexpr std::uint32_t kRunMax = kFragmentMax / kBlockSize;
 constexpr std::uint32_t kRunMaxPaced = 4;  // smaller, so that client requests run in between
 constexpr Duration kMadeUpFor = 250ms;     // lost time that is made up for after a slow answer or a late timer
@@ -287,7 +288,7 @@ void Resync::forget_old_copies() {
   const Instant now = endpoint_.executor().now();
   std::erase_if(gathered_, [&](const auto& one) {
     const bool copying = copies_.flies_between({one.first, Version{}}, {one.first, kLastVersion});
-    if (copying || now - one.second < kGatheredKept) return false;
+    if (copying || now - one.second < (disks_.is_low(one.first) ? kGatheredKeptWhenLow : kGatheredKept)) return false;
     disks_.store_of(one.first).copies().drop_copy(one.first);
     return true;
   });

@@ -174,8 +174,13 @@ void ChunkWatch::check_health(const bus::ClusterStatus::Reply& status, Instant a
 void ChunkWatch::find_short_chunks() {
   const std::map<ChunkHandle, Instant> earlier = std::exchange(short_since_, {});
   const auto runs = [this](ServerId id) {
-    const Daemon* server = find_server(id);
-    return server != nullptr && server->up();
+    if (const Daemon* server = find_server(id)) return server->up();
+    // The operator learns the id of a new server a moment after it has begun to take copies.
+    const auto known = state_.servers().find(id);
+    return known != state_.servers().end() && std::ranges::any_of(site_.machines(), [&](const Machine& machine) {
+             const Daemon* fresh = machine.server;
+             return fresh != nullptr && fresh->id.nil() && fresh->up() && fresh->name() == known->second.name;
+           });
   };
   for (const auto& [handle, chunk] : live_chunks()) {
     if (chunk.configuration.unwritten || std::ranges::count_if(chunk.configuration.members, runs) >= 3) continue;
