@@ -17,6 +17,7 @@
 #include <memory>
 #include <mutex>
 
+#include "base/escape.h"
 #include "base/log_file.h"
 #include "base/trace/span.h"
 
@@ -153,42 +154,20 @@ spdlog::logger& logger() {
   return *instance;
 }
 
-bool is_control(unsigned char c) { return c < 0x20 || c == 0x7f; }
-
 void append_value(std::string& line, std::string_view value) {
-  bool cut = value.size() > kValueMax;
+  const bool cut = value.size() > kValueMax;
   if (cut) value = value.substr(0, kValueMax);
-  bool plain = !value.empty() && !cut;
-  for (std::size_t i = 0; plain && i < value.size(); ++i) {
-    auto c = static_cast<unsigned char>(value[i]);
-    plain = !is_control(c) && c != ' ' && c != '"' && c != '\\' && c != '=' && c != 0xc2;
+  std::string quoted;
+  for (const char one : value) {
+    if (one == '"' || one == '\\' || one == '\r') quoted += '\\';
+    quoted += one == '\r' ? 'r' : one;
   }
-  if (plain) {
+  quoted = escape_for_terminal(quoted);
+  if (!value.empty() && !cut && quoted == value && value.find_first_of(" =") == std::string_view::npos) {
     line += value;
     return;
   }
-  line += '"';
-  for (std::size_t i = 0; i < value.size(); ++i) {
-    auto c = static_cast<unsigned char>(value[i]);
-    // U+0080..U+009F are control characters, too (two bytes in UTF-8), and terminals carry them out.
-    bool wide_control = c == 0xc2 && (i + 1 == value.size() || static_cast<unsigned char>(value[i + 1]) < 0xa0);
-    if (c == '"' || c == '\\') {
-      line += '\\';
-      line += value[i];
-    } else if (c == '\n') {
-      line += "\\n";
-    } else if (c == '\t') {
-      line += "\\t";
-    } else if (c == '\r') {
-      line += "\\r";
-    } else if (is_control(c) || wide_control) {
-      line += fmt::format("\\x{:02x}", c);
-      if (wide_control && i + 1 < value.size())
-        line += fmt::format("\\x{:02x}", static_cast<unsigned char>(value[++i]));
-    } else {
-      line += value[i];
-    }
-  }
+  line += '"' + quoted;
   if (cut) line += "...";
   line += '"';
 }

@@ -104,9 +104,11 @@ int run(const Options& options, Settings settings) {
   }
   Result<std::optional<bus::KeyFile>> key = bus::node_key(first, options.join, bus::kChunkserver);
   if (!key)
-    return gfs::complain(kProgram, "has no key to start with", key.error(),
-                         "create a new token with `gfs-cli key invite --role chunkserver`, and delete `key` if it is "
-                         "damaged (see docs/operations/security.md)");
+    return gfs::complain(
+        kProgram, "has no key to start with", key.error(),
+        bus::advice_on_key(key.error(),
+                           "create a new token with `gfs-cli key invite --role chunkserver`, and delete `key` if it is "
+                           "damaged (see docs/operations/security.md)"));
   if (*key && (*key)->of_machine && options.name.empty()) settings.name = (*key)->name;
   // --master may name only a member of the group that is down, or gone.
   if (*key && (options.masters.empty() || (*key)->masters.size() > 1)) {

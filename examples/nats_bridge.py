@@ -13,6 +13,7 @@ itself, without TLS or a login.
 
 import argparse
 import json
+import re
 import socket
 import sys
 import uuid
@@ -72,6 +73,10 @@ def main() -> None:
     parser.add_argument("--prefix", default="gfs", help="the first word of the subjects, and the name of the stream")
     parser.add_argument("--cursor", default="nats", help="the cluster stores the position under this name")
     arguments = parser.parse_args()
+    if not re.fullmatch(r"[^/]+:\d+", arguments.nats):
+        parser.error("--nats must be HOST:PORT, such as 127.0.0.1:4222")
+    if not re.fullmatch(r"[\w-]+", arguments.prefix):
+        parser.error("--prefix must be one word, without dots")
 
     nats = Nats(arguments.nats)
     ensure_stream(nats, arguments.prefix)

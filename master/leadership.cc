@@ -11,6 +11,7 @@
 #include "master/consensus/machine_name.h"
 #include "master/health/live_health.h"
 #include "master/history_copier.h"
+#include "master/mounts/older_clients.h"
 
 namespace gfs::master {
 
@@ -152,9 +153,10 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       orphans_(state_, servers_, settings_.orphans_kept),
       masters_(state_, journal_, replica.checkpointer, *replica.group,
                [&replica](std::uint64_t checkpoint) { return replica.leave_alone(checkpoint); }),
-      health_(executor_, {state_, servers_, *replica.group, census_, admin_, masters_, groups_.monitor(),
-                          replica.faults, [&replica] { return page_url(replica); }}),
-      alerts_(executor_, state_, journal_, health_, alert_settings(settings_)),
+      health_(executor_,
+              {state_, servers_, *replica.group, census_, admin_, masters_, groups_.monitor(), work_, replica.faults,
+               [&replica] { return page_url(replica); }, [this] { return older_clients(); }}),
+      alerts_(executor_, state_, journal_, health_, work_, alert_settings(settings_)),
       overview_(endpoint_,
                 {state_, census_, collector_, admin_, health_, operations_, masters_, replica.node, replica.history,
                  replica.group->raft().self()},
@@ -240,7 +242,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     return layout_.freezer.wait_until_writable(exists ? state_.names().directory_of(file) : file);
   });
   admin_.watch_schedules([this] { return scheduler_.failing(); });
-  admin_.watch_groups([this] { return groups_.monitor().any_stalled(); });
+  watch_work();
   admin_.watch_deletions([this] { return expiry_.warnings(); });
   open_packs_.pause_while([this] { return backups_.is_being_written(); });
   admin_.watch_disk(replica.disk_watch);
@@ -283,6 +285,28 @@ Result<> Leadership::check_serving() const {
               "master that they follow");
 }
 
+void Leadership::watch_work() {
+  admin_.watch_work([this] {
+    std::vector<std::string_view> codes;
+    for (const Stoppage& one : work_.stoppages()) codes.push_back(one.code());
+    return codes;
+  });
+  events_.add_lags = [this](bus::ListCursors::Reply& reply) { return work_.add_lags(reply); };
+  groups_.on_leaving = [this](ConsumerGroups::Key key, ClientId member) {
+    return work_reports_.note_leaving(WorkSubject::group(key.first, std::move(key.second)), member);
+  };
+  gateways_.on_report = [this](bus::ReportGateway report, bus::Caller caller) {
+    return work_reports_.note_gateway(std::move(report), std::move(caller));
+  };
+}
+
+std::optional<std::uint64_t> Leadership::free_space() {
+  const SpaceOutlook::FileSpace space = outlook_.for_files(settings_.replicas, executor_.now());
+  return space.partial || space.total == 0 ? std::nullopt : std::optional(space.free);
+}
+
+Task<std::vector<std::string>> Leadership::older_clients() { return list_older_clients(&mounts_.sessions, &gateways_); }
+
 void Leadership::guard() {
   journal_.guard([this]() -> Result<> {
     if (Result<> serving = check_serving(); !serving) return serving;
@@ -320,6 +344,7 @@ void Leadership::serve() {
   open_packs_.serve();
   objects_.serve(endpoint_);
   gateways_.serve(endpoint_);
+  work_reports_.serve(endpoint_);
   mounts_.serve(endpoint_);
   registrar_.serve(endpoint_);
   admin_.serve(endpoint_);
@@ -356,6 +381,7 @@ void Leadership::start(Addresses addresses) {
   note_host({});
   replica_.following->set_led(true);
   if (!replica_.alone()) take_over();
+  note_outage();
   group_.spawn(tick());
   group_.spawn(advance_log_for_repairs());
   group_.spawn(count_chunks());
@@ -389,8 +415,10 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(live_sizes_.run());
   group_.spawn(report_health_changes(&executor_, &admin_, &live_));
   group_.spawn(masters_.run());
+  group_.spawn(masters_.check_versions());
   if (settings_.keys != nullptr) group_.spawn(keys_.run());
   group_.spawn(presences_.run());
+  group_.spawn(work_.run());
   group_.spawn(alerts_.run());
   group_.spawn(alerts_.end_mutes());
   if (settings_.history) group_.spawn(overview_.run());
@@ -414,6 +442,15 @@ void Leadership::take_over() {
     bus::LeaderChanged news{replica_.identity.epoch, replica_.group->raft().term()};
     (void)endpoint_.cast(bus::Peer::on(server.route), std::move(news));
   }
+}
+
+void Leadership::note_outage() {
+  const std::optional<QuorumWatch::Outage> outage = replica_.survey ? replica_.survey->last_outage() : std::nullopt;
+  if (!outage || executor_.now() - outage->ended > 1min) return;
+  const WallMs began = executor_.wall_now() - to_ms(executor_.now() - outage->began);
+  replica_.history.events().add({began, 0, "quorum.lost",
+                                 fmt::format("The cluster had no quorum for {}, because {} did not answer",
+                                             spoken_time(outage->ended - outage->began), outage->silent)});
 }
 
 bus::Event Leadership::describe_leader() const {
@@ -476,7 +513,8 @@ Task<> Leadership::observe(Sheet& sheet) {
   gossip::add_gossip(sheet, members_ ? members_->swim() : nullptr);
   mounts_.sessions.observe(sheet);
   gateways_.observe(sheet);
-  return overview_.observe(sheet);
+  co_await work_.observe(sheet);
+  co_await overview_.observe(sheet);
 }
 
 Task<> Leadership::tick() {

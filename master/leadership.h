@@ -57,6 +57,7 @@
 #include "master/versions/version_service.h"
 #include "master/web/overview_service.h"
 #include "master/web/page_service.h"
+#include "master/work/work_reports.h"
 
 namespace gfs::master {
 
@@ -92,6 +93,10 @@ class Leadership {
  private:
   void serve();
   void guard();
+  void watch_work();
+  // For files; nullopt while some servers have not reported theirs.
+  std::optional<std::uint64_t> free_space();
+  Task<std::vector<std::string>> older_clients();
   void join_gossip(Addresses addresses);
   // Transfers the leadership if this master shares that server's slow link.
   void leave_machine_of(ServerId server);
@@ -99,6 +104,8 @@ class Leadership {
   void take_over();
   // The machine and the address of this master, for the event that announces it.
   bus::Event describe_leader() const;
+  // Adds the time without a quorum that this election has ended to the events of the web page.
+  void note_outage();
   void note_host(const std::string& host);
   Task<> tick();
   Task<> advance_log_for_repairs();
@@ -159,6 +166,10 @@ class Leadership {
   LiveSizes live_sizes_{state_, servers_, layout_, live_, endpoint_};
   EventService events_;
   QueueService groups_;
+  WorkMonitor work_{executor_, {state_, journal_, replica_.events, groups_.monitor(), live_, live_sizes_, [this] {
+                                  return free_space();
+                                }}};
+  WorkReports work_reports_{state_, journal_, work_};
   KeyService keys_;
   BackupService backups_;
   ReplicaSearch replica_search_;

@@ -127,7 +127,9 @@ int run_shadow(const Options& options, ShadowSettings settings) {
   std::shared_ptr<bus::Keyring> keys;  // outlives the bus
   if (options.keyed) {
     Result<bus::KeyFile> key = shadow_key(options);
-    if (!key) return gfs::complain("gfs-master", "has no key to start with", key.error(), kNoKey);
+    if (!key)
+      return gfs::complain("gfs-master", "has no key to start with", key.error(),
+                           bus::advice_on_key(key.error(), kNoKey));
     key->beside = false;
     // A standby has the key of a master, which ends with that master.
     const bool standby = key->role == bus::name_of(bus::kMaster);
@@ -332,7 +334,9 @@ int run(const Options& options, Settings settings) {
   }
   Result<std::optional<bus::KeyFile>> key = find_key(options, settings);
   if (!key) remove_restored_keys(options);
-  if (!key) return gfs::complain("gfs-master", "has no key to start with", key.error(), kNoKey);
+  if (!key)
+    return gfs::complain("gfs-master", "has no key to start with", key.error(),
+                         bus::advice_on_key(key.error(), kNoKey));
   bus::NodeKey own(options.data, bus::kMaster, std::move(*key));
   settings.keys = &own.keys();
   settings.keep_key = own.keep();

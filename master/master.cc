@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/escape.h"
 #include "base/log.h"
 #include "bus/host_address.h"
 #include "bus/monitoring/status_json.h"
@@ -263,9 +264,12 @@ Task<std::string> Master::status() {
 
 template <class Request>
 Task<typename Request::Reply> Master::Parts::ask_leader(Request ask) {
-  if (!knows_leader())
+  if (!knows_leader()) {
+    const std::string loss = replica && replica->survey ? replica->survey->quorum_loss() : std::string();
     co_await fail(Code::unavailable,
-                  "this master knows no leader: too few masters are running, or it is cut off from the others");
+                  "this master knows no leader: too few masters are running, or it is cut off from the others{}",
+                  loss.empty() ? "" : " (" + escape_for_terminal(loss) + ")");
+  }
   Task<typename Request::Reply> answer =
       leadership ? leadership->for_page(ask)
                  : replica->endpoint.call(bus::Peer::at(replica->group->leader()), ask, {.deadline = kAskLeader});

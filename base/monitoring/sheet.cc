@@ -1,5 +1,7 @@
 #include "base/monitoring/sheet.h"
 
+#include "base/escape.h"
+
 namespace gfs {
 
 void Sheet::counter(std::string_view name, std::string_view help, Value value, Labels labels) {
@@ -32,6 +34,7 @@ void Sheet::mean(std::string_view name, std::string_view help, Value sum, std::u
 }
 
 void Sheet::add(std::string_view name, std::string_view help, Kind kind, Sample sample) {
+  for (auto& [label, value] : sample.labels) value = escape_for_terminal(value);
   auto family = std::ranges::find(families_, name, &Family::name);
   if (family == families_.end()) family = families_.insert(family, {std::string(name), std::string(help), kind, {}});
   family->samples.push_back(std::move(sample));

@@ -251,6 +251,7 @@ struct RemoveCursor {
 struct ListCursors {
   static constexpr std::string_view kind = "cursor.list";
   static constexpr Roles senders = kAnyClient;
+  static constexpr std::int64_t kWaitingMax = 10'000;
   Places places() const { return Places::none(); }
   struct Cursor {
     std::string name;
@@ -264,8 +265,15 @@ struct ListCursors {
     std::int64_t allowed_ms = 0;  // when `allow` was last sent; it increases each time. 0: never
     std::string path = {};        // as in SetCursor; empty: the cursor belongs to no path yet
     std::uint64_t missed_files = 0;  // of a mirror: recently removed by expiry or by workers before it had caught up
-    std::size_t unused_fields() const { return missed_files == 0 ? 1 : 0; }
-    GFS_FIELDS(name, at, moved_ms, lapsed, scope, due_ms, behind_ms, note, allowed_ms, path, missed_files);
+    std::int64_t waiting = -1;       // its own events after `at`, counted up to kWaitingMax; -1: not known
+    std::int64_t oldest_ms = 0;      // the age of the first of them
+    std::int64_t watch_due_ms = 0;   // as in ReportWatcher
+    bool failing = false, overdue = false;  // the reasons for which it raises GFS_WATCHER_BEHIND
+    std::size_t unused_fields() const {
+      return waiting >= 0 || watch_due_ms > 0 || failing ? 0 : missed_files == 0 ? 6 : 5;
+    }
+    GFS_FIELDS(name, at, moved_ms, lapsed, scope, due_ms, behind_ms, note, allowed_ms, path, missed_files, waiting,
+               oldest_ms, watch_due_ms, failing, overdue);
   };
   struct Reply {
     std::vector<Cursor> cursors;     // by name
@@ -278,7 +286,9 @@ struct ListCursors {
     GFS_FIELDS(cursors, oldest, last, bytes, restored_to, restored_ms, restoring);
   };
   std::uint32_t reserved = 0;
-  GFS_FIELDS(reserved);
+  bool with_lags = false;  // sets `waiting` and the fields after it, for which the master searches its events
+  std::size_t unused_fields() const { return with_lags ? 0 : 1; }
+  GFS_FIELDS(reserved, with_lags);
 };
 
 // A restored master adds this to the mtime of a file that was overwritten after its backup. The result differs even for tools

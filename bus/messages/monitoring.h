@@ -83,18 +83,22 @@ struct Diagnose : Done {
   static constexpr std::string_view kind = "master.diagnose";
   static constexpr Roles senders = kAnyClient;
   Places places() const { return Places::none(); }
-  // One machine's part in a health code.
+  // The part that one machine, directory, group, cursor or gateway has in a health code.
   struct Finding {
     std::string code, machine;
-    std::string text;  // "the master on pi1 (tcp://10.0.0.1:7500) has not answered for 25 s"
-    GFS_FIELDS(code, machine, text);
+    std::string text;          // "the master on pi1 (tcp://10.0.0.1:7500) has not answered for 25 s"
+    std::string subject = {};  // if it is not a machine: "/cameras/gate", "cursor hook"
+    std::size_t unused_fields() const { return subject.empty() ? 1 : 0; }
+    GFS_FIELDS(code, machine, text, subject);
   };
   struct Reply {
     std::string summary;  // one sentence: the cause, the state of the data, and the effect of another failure
     std::string advice;   // what to do about the cause; may be empty
     std::vector<Finding> findings;
-    std::string page;  // the URL of the leader's web page; empty: it serves none
-    GFS_FIELDS(summary, advice, findings, page);
+    std::string page;                             // the URL of the leader's web page; empty: it serves none
+    std::vector<std::string> older_clients = {};  // mounts and gateways with an older version than the leader
+    std::size_t unused_fields() const { return older_clients.empty() ? 1 : 0; }
+    GFS_FIELDS(summary, advice, findings, page, older_clients);
   };
 };
 
@@ -107,7 +111,11 @@ struct MuteAlert {
   using Reply = Done;
   std::string code;
   std::uint64_t for_ms = 0;  // 0 unmutes
-  GFS_FIELDS(code, for_ms);
+  // Confirms the events that the code reports, or retires its dead services, instead of muting it. An older master
+  // ignores this field, and confirms its events if `for_ms` is not 0.
+  bool acknowledge = false;
+  std::size_t unused_fields() const { return acknowledge ? 0 : 1; }
+  GFS_FIELDS(code, for_ms, acknowledge);
 };
 
 // Asks which alerts are muted. `code` is as in MuteAlert.

@@ -26,6 +26,10 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_MASTERS_LAGGING",
                "a master does not keep up with the log, or a new one makes no progress: find it with `master ls`, and "
                "check its disk and its log"},
+    HealthCode{
+        "GFS_MASTERS_DUPLICATED",
+        "two machines run the same master, one of them from a copy of its disk, which can lose changes; stop the "
+        "copy and empty its data directories"},
     HealthCode{"GFS_MASTERS_NO_SPARE",
                "the cluster loses quorum and stops if one more master fails; check the masters with `master ls`"},
     HealthCode{"GFS_MASTER_DISK_FULL",
@@ -40,9 +44,10 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_CLUSTER_FULL",
                "too few servers have space for a new chunk, so new files cannot be written; remove files, run `trash "
                "purge` and `gc purge`, or add disks"},
-    HealthCode{"GFS_CLUSTER_NEARLY_FULL",
-               "most servers are nearly full, even after purging deleted data early; remove files or add disks before "
-               "writes fail"},
+    HealthCode{
+        "GFS_CLUSTER_NEARLY_FULL",
+        "most servers are nearly full even after purging deleted data early, or will be full within a day; remove "
+        "files or add disks before writes fail"},
     HealthCode{
         "GFS_SERVERS_FULL",
         "some servers have full disks (see `server ls`); their chunks continue on other servers that have space"},
@@ -101,8 +106,35 @@ inline constexpr std::array kHealthCodes{
                "a mirror cannot start, has a full target, or has seen most files emptied; `mirror ls` shows which"},
     HealthCode{
         "GFS_GROUP_STALLED",
-        "a consumer group has consumers and work, but its jobs hang or keep failing; find it with `group ls`, and "
-        "check the output of its workers"},
+        "the jobs of a consumer group hang, keep failing, or have waited longer than their due time; `group ls` shows "
+        "its backlog and retries, and the output of its workers shows the reason"},
+    HealthCode{
+        "GFS_WATCHER_BEHIND",
+        "the deliveries of a watcher keep failing, or its events have waited longer than their due time; check the "
+        "watcher's output and its receiver, or remove a retired watcher with `cursor rm`"},
+    HealthCode{
+        "GFS_DEAD_LETTERS",
+        "jobs or events have failed too often and were set aside; read the dead-letter file, then run `group retry` "
+        "or `health ack GFS_DEAD_LETTERS`"},
+    HealthCode{
+        "GFS_SERVICE_DIED",
+        "a gateway or the last worker of a group has vanished without stopping cleanly; start it again, or retire "
+        "it with `health ack GFS_SERVICE_DIED`"},
+    HealthCode{
+        "GFS_SOURCE_SILENT",
+        "a directory has had no writes for longer than expected; check the device or program that writes there, or "
+        "run `setpolicy DIR --expect off`"},
+    HealthCode{"GFS_QUOTA_EXCEEDED",
+               "a quota keeps refusing writes; remove files, or use `setpolicy` to raise the quota or to let old files "
+               "expire"},
+    HealthCode{
+        "GFS_QUOTA_NEARLY_FULL",
+        "a quota will be full within a day; remove files, or use `setpolicy` to raise the quota or to let old files "
+        "expire"},
+    HealthCode{
+        "GFS_UPGRADE_UNFINISHED",
+        "an upgrade has not been finalized for a week, so newer guarantees do not apply yet; upgrade all machines "
+        "and run `upgrade finalize`"},
     HealthCode{"GFS_TRASH_FULL",
                "the trash is full, so its oldest items are purged early; see `trash ls` and `trash purge`"},
     HealthCode{"GFS_TRASH_PURGED",
@@ -113,10 +145,10 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_MASS_DELETION",
                "most files of a directory were removed or have expired; restore them with `trash restore` or from a "
                "snapshot, or confirm "
-               "it with `health mute GFS_MASS_DELETION 1s`"},
+               "it with `health ack GFS_MASS_DELETION`"},
     HealthCode{"GFS_FILES_IN_DOUBT",
                "some files may have wrong contents after a restore; check those that `health detail` names, then run "
-               "`health mute GFS_FILES_IN_DOUBT 1s`"},
+               "`health ack GFS_FILES_IN_DOUBT`"},
     HealthCode{"GFS_BACKUP_FAILING", "a master's continuous backup is not current; check the disk of its `backup_to`"},
     HealthCode{"GFS_SNAPSHOTS_FAILING", "a scheduled snapshot has failed; `snapshot schedule` shows the reason"},
     HealthCode{"GFS_COLLECTION_REFUSED",
@@ -133,6 +165,12 @@ constexpr std::string_view meaning_of(std::string_view code) {
     if (one.code == code) return one.meaning;
   }
   return {};
+}
+
+// These report events that have happened. `health ack` confirms and clears them.
+constexpr bool is_reported_loss(std::string_view code) {
+  return code == "GFS_MASS_DELETION" || code == "GFS_FILES_IN_DOUBT" || code == "GFS_TRASH_PURGED" ||
+         code == "GFS_EXPIRY_OVERTAKES";
 }
 
 // These make the health ERROR; the others WARN.

@@ -27,13 +27,15 @@ constexpr std::string_view kVersionLine = "\n# masters_version = ";
 constexpr std::string_view kTokenLine = "\n# used_token = ";
 constexpr std::string_view kMachineLine = "\n# of_machine = true";
 
+constexpr std::string_view kOwnedByAnotherUser = "belongs to another user";
+
 // Checks the open descriptor, because the path may refer to a different file by now.
 Result<> check_private(int file, const std::string& path) {
   struct stat status{};
   if (::fstat(file, &status) != 0) return fail(Code::io_error, "{}: {}", path, std::strerror(errno));
   if (!S_ISREG(status.st_mode)) return fail(Code::refused, "the key {} is not a regular file", path);
   if (status.st_uid != ::geteuid() && status.st_uid != 0)
-    return fail(Code::refused, "the key {} belongs to another user", path);
+    return fail(Code::refused, "the key {} {}", path, kOwnedByAnotherUser);
   if ((status.st_mode & 077) != 0)
     return fail(Code::refused, "other users can read the key {}; run `chmod 600 {}`", path, path);
   return {};
@@ -58,6 +60,8 @@ Error open_error(const std::string& path, int number) {
   std::error_code unknown;
   if (number == ENOENT && std::filesystem::is_symlink(path, unknown))
     return {Code::refused, fmt::format("the key {} is a symbolic link to a file that does not exist", path), {}};
+  if (struct stat status{}; number == EACCES && ::stat(path.c_str(), &status) == 0 && status.st_uid != ::geteuid())
+    return {Code::io_error, fmt::format("cannot read the key {}: it {}", path, kOwnedByAnotherUser), {}};
   return {number == ENOENT ? Code::not_found : Code::io_error,
           fmt::format("cannot read the key {}: {}", path, std::strerror(number)),
           {}};
@@ -122,6 +126,11 @@ Result<std::string> read_private_file(const std::string& path) {
   if (size > kFileMax) return fail(Code::malformed, "{} is too large for a key", path);
   text.resize(size);
   return text;
+}
+
+std::string_view advice_on_key(const Error& error, std::string_view otherwise) {
+  if (!error.message.ends_with(kOwnedByAnotherUser)) return otherwise;
+  return "if this daemon has been run as root, give its directory back to its user, as with `chown -R gfs:gfs DIR`";
 }
 
 Result<KeyFile> KeyFile::load(const std::string& path) {

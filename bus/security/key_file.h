@@ -49,4 +49,7 @@ struct AdminKey {
 };
 using MakeAdmin = std::function<Result<AdminKey>(ClusterId cluster, std::vector<KnownMaster> masters)>;
 
+// What an operator can do if a daemon cannot load its key. `otherwise` is for a key that is missing or damaged.
+std::string_view advice_on_key(const Error& error, std::string_view otherwise);
+
 }  // namespace gfs::bus

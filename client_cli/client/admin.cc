@@ -5,6 +5,7 @@
 
 #include "base/monitoring/sheet_text.h"
 #include "base/trace/tracer.h"
+#include "bus/monitoring/health_codes.h"
 #include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::client {
@@ -264,6 +265,11 @@ std::string Admin::metrics() const {
 
 Task<bus::Diagnose::Reply> Admin::diagnose() {
   co_return co_await parts_->context.master.ask(bus::Diagnose(), "health", parts_->context.deadline());
+}
+
+Task<> Admin::acknowledge(std::string code) {
+  bus::MuteAlert ask{.code = code, .for_ms = bus::is_reported_loss(code) ? 1U : 0U, .acknowledge = true};
+  (void)co_await parts_->context.master.change(std::move(ask), "acknowledge " + code, parts_->context.deadline());
 }
 
 Task<> Admin::mute(std::string code, Duration time) {

@@ -44,6 +44,8 @@ class Admin {
   Task<bus::Diagnose::Reply> diagnose();
   // Alerts. `code` is as in bus::MuteAlert. A time of 0 ends a mute.
   Task<> mute(std::string code, Duration time);
+  // Confirms the events that a health code reports, or retires its dead services.
+  Task<> acknowledge(std::string code);
   Task<std::vector<bus::ListMutes::Mute>> mutes();
   // Sends a test alert. Fails with conflict if no destination is configured, and with io_error if delivery fails.
   Task<> test_alert();

@@ -77,6 +77,7 @@ Task<bus::TakeFiles::Reply> DirectoryConsumer::ask(std::size_t count) {
     if (reply) {
       warn_of(ask, *reply);
       directory_ = ask.inode;
+      announce_running(directory_);
       ledger().reported(ask.settled);
     }
     co_return std::move(reply);

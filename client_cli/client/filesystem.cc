@@ -481,6 +481,17 @@ Task<> Filesystem::remove_cursor(std::string name) {
   co_await parts_->context.master.change(std::move(ask), std::move(what), parts_->context.deadline());
 }
 
+Task<> Filesystem::set_expected(bus::SetExpected ask) {
+  std::string what = "set the policy of " + ask.path;
+  (void)co_await change_path(parts_->context.master, std::move(ask), std::move(what), parts_->context.deadline());
+}
+
+Task<bus::ListCursors::Reply> Filesystem::cursors_with_lags() {
+  const bus::ListCursors ask{.with_lags = true};
+  co_return co_await parts_->context.master.ask(ask, "list cursors", parts_->context.deadline(),
+                                                MasterClient::AnswerFrom::master);
+}
+
 Task<bus::ListCursors::Reply> Filesystem::cursors() {
   co_return co_await parts_->context.master.ask(bus::ListCursors{}, "list cursors", parts_->context.deadline(),
                                                 MasterClient::AnswerFrom::master);

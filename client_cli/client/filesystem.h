@@ -34,6 +34,7 @@
 #include "bus/messages/client/snapshot.h"
 #include "bus/messages/client/trash.h"
 #include "bus/messages/client/tree.h"
+#include "bus/messages/client/work.h"
 #include "bus/messages/cluster/garbage_collection.h"
 #include "bus/messages/cluster/gossip.h"
 #include "bus/messages/events.h"
@@ -168,11 +169,13 @@ class Filesystem : public Admin {
   Task<FileInfo> set_retention(bus::SetRetention ask);
   // Sets when the files below a directory expire, and returns how much is about to go.
   Task<bus::SetExpiry::Reply> set_expiry(bus::SetExpiry ask);
+  Task<> set_expected(bus::SetExpected ask);
   Task<bus::GetPolicy::Reply> policy(std::string path);
   Task<FileInfo> set_replicas(std::string path, std::uint32_t replicas);
   // Events after a position (bus::ReadEvents). Subscriber calls this repeatedly.
   Task<bus::ReadEvents::Reply> read_events(bus::ReadEvents ask);
   // Named positions of event consumers. Setting one syncs the records that this client has appended.
+  Task<bus::ListCursors::Reply> cursors_with_lags();
   Task<bus::SetCursor::Reply> set_cursor(bus::SetCursor ask);
   Task<> remove_cursor(std::string name);
   Task<bus::ListCursors::Reply> cursors();

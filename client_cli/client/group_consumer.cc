@@ -74,6 +74,7 @@ Task<bus::TakeRecords::Reply> GroupConsumer::take(bus::RecordRange range, std::u
   const bool takes = range.from < range.to;
   if (takes) taking_ = {range, bus::Fate::again, tries == 0 ? 1 : tries - 1};
   const bus::TakeRecords::Reply reply = co_await ask(range, tries, watch);
+  announce_running(reader_->inode());
   repeats_to_ = reply.repeats_to;
   repeats_since_ms_ = reply.repeats_since_ms;
   const std::uint64_t before = std::exchange(generation_, reply.generation);

@@ -38,7 +38,7 @@ ClientId job_id_of(std::string text) {
 std::int64_t Job::since_ms() const { return consumer_->filesystem_.parts().context.jobs.since_ms(id()).value_or(0); }
 
 void Job::done() { consumer_->settle(number_, {range_, Fate::done}); }
-void Job::give_up() { consumer_->settle(number_, {.range = range_, .dead = !path.empty()}); }
+void Job::give_up() { consumer_->settle(number_, {.range = range_, .dead = true}); }
 
 void Job::postpone() { consumer_->settle(number_, {range_, Fate::again, tries_ - 1, 1000}); }
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration kReportEvery = 50ms;
 constexpr Duration kSyncEvery = 500ms;
-constexpr Duration kGoodbyeWithin = 250ms;
+constexpr Duration kGoodbyeWithin = 1500ms;  // enough for an election
 
 }  // namespace
 
@@ -102,7 +102,23 @@ Task<bool> JobSource::wait_for_turn(InodeId inode, Duration longest) {
   co_return reply.turn;
 }
 
+void JobSource::announce_running(InodeId inode) {
+  if (!std::exchange(has_announced_, true)) announcing_.spawn(report_running(inode));
+}
+
+Task<> JobSource::report_running(InodeId inode) {
+  Context& context = filesystem_.parts().context;
+  while (true) {
+    bus::ReportWorker ask{inode, settings_.group, member_, settings_.due_ms};
+    (void)co_await context.master
+        .ask(std::move(ask), "report to the leader", context.deadline(), MasterClient::AnswerFrom::master)
+        .outcome();
+    co_await context.executor.sleep(std::chrono::milliseconds(bus::ReportWorker::kEveryMs));
+  }
+}
+
 Task<> JobSource::announce_leaving(InodeId inode) {
+  announcing_.cancel();
   Context& context = filesystem_.parts().context;
   bus::WaitForTurn ask{inode, settings_.group, member_, 0, true};
   const Instant deadline = context.executor.now() + kGoodbyeWithin;

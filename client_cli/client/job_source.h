@@ -25,6 +25,7 @@ struct GroupSettings {
   bus::GroupRules rules = {};        // directories; `match` counts as their last pattern
   bool remove = false;  // directories: removes a file when all groups have processed it, unless it has changed
   std::function<void(const std::string&)> warn = {};  // by default, warnings are logged
+  std::int64_t due_ms = bus::kKeepDue;                // as in bus::ReportWorker
 
   bool needs_directory() const { return !match.empty() || from_now || remove || rules != bus::GroupRules(); }
 };
@@ -77,7 +78,9 @@ class JobSource {
   Result<> check_redone(bool redone) const;
   // Returns false if the time is over first.
   Task<bool> wait_for_turn(InodeId inode, Duration longest);
-  // Lets the master wake another member at once. Errors are ignored.
+  // From now on the master knows that this member runs, so it reports a member that vanishes. The group must exist.
+  void announce_running(InodeId inode);
+  // Lets the master wake another member at once, and tells it that this one has ended cleanly. Errors are ignored.
   Task<> announce_leaving(InodeId inode);
 
  private:
@@ -89,6 +92,7 @@ class JobSource {
 
   void settle(std::uint64_t job, bus::SettledRecords settled);
   Task<> report_soon();
+  Task<> report_running(InodeId inode);
 
   // Set once.
   Filesystem& filesystem_;
@@ -100,6 +104,8 @@ class JobSource {
   JobLedger ledger_;
   bool reporting_ = false;
   std::uint64_t losses_;  // of appends, as far as they are dealt with
+  bool has_announced_ = false;
+  TaskGroup announcing_;
   TaskGroup tasks_;
 };
 

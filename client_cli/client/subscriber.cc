@@ -9,6 +9,12 @@
 
 namespace gfs::client {
 
+namespace {
+
+constexpr Duration kWatcherReportAgain = 1min;
+
+}  // namespace
+
 Result<std::vector<bus::Event>> events_of(const bus::ReadEvents::Reply& reply) {
   if (reply.count == 0) return std::vector<bus::Event>();
   Result<bus::EventList> list = bus::decode<bus::EventList>(reply.payload);
@@ -57,6 +63,28 @@ Task<> Subscriber::begin() {
   acknowledged_ = subscription_.after;
   subscription_.from = bus::ReadFrom::position;
   begun_ = true;
+  (void)co_await report(deliveries_).outcome();  // a reader's key can follow a cursor, but cannot report
+}
+
+Task<> Subscriber::report(bus::ReportWatcher::Deliveries deliveries, std::uint32_t dead_letters) {
+  if (subscription_.cursor.empty() || !begun_) co_return;
+  Context& context = filesystem_.parts().context;
+  deliveries_ = deliveries;
+  report_again_at_ = context.executor.now() + kWatcherReportAgain;
+  bus::ReportWatcher ask{
+      subscription_.cursor, subscription_.filter.kinds, subscription_.patterns, subscription_.due_ms, deliveries,
+      dead_letters};
+  const Result<bus::ReportWatcher::Reply> reply =
+      co_await context.master
+          .ask(std::move(ask), "report the cursor", context.deadline(), MasterClient::AnswerFrom::master)
+          .outcome();
+  if (reply && reply->recorded) report_again_at_.reset();
+  if (!reply && reply.error().code != Code::unknown_kind) co_await fail(Error(reply.error()));
+}
+
+Task<> Subscriber::repeat_report() {
+  if (report_again_at_ && filesystem_.executor().now() >= *report_again_at_)
+    (void)co_await report(deliveries_).outcome();
 }
 
 // Like begin(), it finds "now" once.
@@ -92,6 +120,7 @@ Result<> Subscriber::note_live(const bus::ReadEvents::Reply& reply) {
 Task<std::vector<bus::Event>> Subscriber::next(Duration wait) {
   co_await begin_live();
   co_await begin();
+  co_await repeat_report();
   Executor& executor = filesystem_.executor();
   const Instant until = executor.now() + wait;
   while (true) {
@@ -111,6 +140,7 @@ Task<std::vector<bus::Event>> Subscriber::next(Duration wait) {
 }
 
 Task<> Subscriber::acknowledge(bus::EventPosition through) {
+  co_await repeat_report();
   if (subscription_.cursor.empty() || !begun_ || through <= acknowledged_) co_return;
   co_await filesystem_.parts().appends.check(losses_);
   bus::SetCursor ask{subscription_.cursor, bus::ReadFrom::position, through, true};

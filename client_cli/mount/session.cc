@@ -192,7 +192,8 @@ Task<> Session::poll(std::uint64_t mount) {
                        term_,
                        {returning_.begin(), returning_.end()},
                        connection_.counters,
-                       static_cast<std::uint32_t>(to_ms(wait))};
+                       static_cast<std::uint32_t>(to_ms(wait)),
+                       GFS_VERSION};
     const Result<bus::MountWait::Reply> reply = co_await connection_.ask_once(std::move(ask), wait).outcome();
     if (mount != description_.mount || closed_) co_return;
     polls_idly_ = false;

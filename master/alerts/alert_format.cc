@@ -52,6 +52,8 @@ AlertFormat format_of_url(std::string_view url) {
 
 std::string_view alert_state(const Alert& alert) { return alert.firing ? "firing" : "resolved"; }
 
+std::string recovered_names(const Alert& alert) { return list_of_names(names_in(alert.recovered, Listed::both)); }
+
 std::string_view alert_severity(const Alert& alert) {
   return alert.code == kNoLeaderAlert ? "critical" : bus::severity_of(alert.code);
 }
@@ -68,14 +70,14 @@ std::string meaning_of_alert(std::string_view code) {
 // What is wrong, or no longer wrong, about this code.
 std::string alert_detail(const AlertMessage& message) {
   const Alert& alert = message.alert;
-  if (!alert.firing) return alert.recovered.empty() ? "resolved" : "resolved for " + list_of_names(alert.recovered);
+  if (!alert.firing) return alert.recovered.empty() ? "resolved" : "resolved for " + recovered_names(alert);
   std::vector<std::string> parts = message.findings;
   if (parts.empty()) parts.push_back(meaning_of_alert(alert.code));
   if (const std::size_t all = parts.size(); all > kFindingsInAlert) {
     parts.resize(kFindingsInAlert);
     parts.push_back(fmt::format("and {} more", all - kFindingsInAlert));
   }
-  if (!alert.recovered.empty()) parts.push_back("resolved for " + list_of_names(alert.recovered));
+  if (!alert.recovered.empty()) parts.push_back("resolved for " + recovered_names(alert));
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
@@ -85,7 +87,7 @@ std::string alert_line(const AlertMessage& message) {
   std::string text = fmt::format("gfs at {}: {}", message.master, alert.code);
   if (!alert.firing) {
     text += " is over";
-    if (!alert.recovered.empty()) text += " for " + list_of_names(alert.recovered);
+    if (!alert.recovered.empty()) text += " for " + recovered_names(alert);
     return message.summary.empty() ? text : text + ". Now " + message.summary;
   }
   text += alert.repeated ? " still holds: " : ": ";
@@ -108,8 +110,8 @@ std::string chat_text(const AlertMessage& message) {
   } else if (alert.firing) {
     text += fmt::format("{}.\n{}{}{}", message.summary, message.advice, message.advice.empty() ? "" : "\n", detail);
   } else {
-    text += fmt::format("{}{}{}\nNow {}.", alert.code, alert.recovered.empty() ? "" : " on ",
-                        list_of_names(alert.recovered), message.summary);
+    text += fmt::format("{}{}{}\nNow {}.", alert.code, alert.recovered.empty() ? "" : " on ", recovered_names(alert),
+                        message.summary);
   }
   text += "\n" + (message.page.empty() ? "Sent by the master at " + message.master : message.page);
   std::size_t end = std::min(text.size(), kChatTextMax);
@@ -137,8 +139,10 @@ AlertJson generic_alert(const AlertMessage& message) {
           {"master", message.master},
           {"time_ms", message.time},
           {"summary", message.summary},
-          {"machines", alert.machines},
-          {"recovered", alert.recovered}};
+          {"machines", names_in(alert.machines, Listed::machines)},
+          {"recovered", names_in(alert.recovered, Listed::machines)},
+          {"subjects", names_in(alert.machines, Listed::subjects)},
+          {"recovered_subjects", names_in(alert.recovered, Listed::subjects)}};
 }
 
 // "GFS_SERVERS_LOST" is "GfsServersLost", as in the supplied Prometheus rules.
@@ -161,7 +165,8 @@ AlertJson alertmanager_alerts(const AlertMessage& message, Duration repeat) {
                      {"code", alert.code},
                      {"severity", alert_severity(alert)},
                      {"cluster", message.cluster.text()}};
-    if (!machine.empty()) labels["machine"] = machine;
+    if (!machine.empty())
+      labels[is_marked_subject(machine) ? "subject" : "machine"] = names_in({machine}, Listed::both)[0];
     if (alert.code == kNoLeaderAlert) labels["instance"] = message.master;
     all.push_back({{"labels", std::move(labels)},
                    {"annotations",
@@ -259,7 +264,8 @@ std::vector<std::string> alert_variables(const AlertMessage& message) {
   const Alert& alert = message.alert;
   return {"GFS_ALERT_CODE=" + alert.code, fmt::format("GFS_ALERT_STATE={}", alert_state(alert)),
           fmt::format("GFS_ALERT_SEVERITY={}", alert_severity(alert)), "GFS_ALERT_TEXT=" + alert_line(message),
-          fmt::format("GFS_ALERT_MACHINES={}", fmt::join(alert.firing ? alert.machines : alert.recovered, " "))};
+          fmt::format("GFS_ALERT_MACHINES={}",
+                      fmt::join(names_in(alert.firing ? alert.machines : alert.recovered, Listed::machines), " "))};
 }
 
 }  // namespace gfs::master

@@ -5,7 +5,9 @@
 #include "base/log.h"
 #include "base/runtime/chores.h"
 #include "bus/monitoring/health_codes.h"
+#include "master/alerts/alert_budget.h"
 #include "master/alerts/outage_filter.h"
+#include "master/work/upgrade_timer.h"
 
 namespace gfs::master {
 
@@ -18,17 +20,16 @@ constexpr Duration kMuteMax = 365 * 24h;
 constexpr std::size_t kServersInAlert = 10;
 // Older versions would take a subject with a machine for an unknown health code.
 constexpr std::uint32_t kLevelOfMachineAlerts = 5;
-// The rest of the log's table stays free for codes and mutes.
-constexpr std::size_t kMachinesNotedMax = Alerts::kCodesMax / 2;
 
 }  // namespace
 
 AlertService::AlertService(Executor& executor, const MasterState& state, Journal& journal, HealthService& health,
-                           Settings settings)
+                           WorkMonitor& work, Settings settings)
     : executor_(executor),
       state_(state),
       journal_(journal),
       health_(health),
+      work_(work),
       settings_(std::move(settings)),
       queue_(executor, settings_.send, [this](const Alert& alert) { note_delivered(alert); }) {}
 
@@ -57,44 +58,80 @@ Task<> AlertService::run() {
   AlertPlanner planner(settings_.planner);
   inherit(planner);
   OutageFilter outages;
+  AlertBudget budget;
   while (true) {
     co_await sleep_for_chore(executor_, kHealthEvery);
     const HealthService::Report report = co_await health_.report();
     AlertPlanner::Health health;
     for (const std::string& code : report.facts.status.codes) {
-      for (AlertSubject& one : subjects_of(code, report.diagnosis)) health.holding.insert(std::move(one));
+      for (AlertSubject& one : subjects_of(code, report.diagnosis, state_.level() >= kLevelOfWorkRecords))
+        health.holding.insert(std::move(one));
     }
     health.muted = [&](const AlertSubject& one) {
       return muted_for(state_.alerts(), one, report.diagnosis, journal_.now()) > 0;
     };
     if (settings_.to_chat) health.held_back = outages.held_back(report.facts, health, planner, executor_.now());
-    for (Alert& alert : planner.plan(health, executor_.now())) queue_.add(message_of(std::move(alert), report));
+    Fresh fresh = fresh_subjects(health, planner, report.diagnosis);
+    for (const auto& [subject, area] : fresh) {
+      if (!budget.allows(area, executor_.now())) health.held_back.insert(subject);
+    }
+    std::vector<Alert> alerts = planner.plan(health, executor_.now());
+    std::erase_if(fresh, [&planner](const auto& one) { return !planner.is_reported(one.first); });
+    std::set<std::pair<std::string, std::string>> spent;
+    for (const auto& [subject, area] : fresh) {
+      if (spent.emplace(subject.code, area).second) budget.spend(area, executor_.now());
+    }
+    for (Alert& alert : alerts) queue_.add(message_of(std::move(alert), report, fresh));
     if (!unnoted_.empty() && noting_.empty()) noting_.spawn(note_told());
   }
 }
 
+AlertService::Fresh AlertService::fresh_subjects(const AlertPlanner::Health& health, const AlertPlanner& planner,
+                                                 const Diagnosis& diagnosis) const {
+  Fresh fresh;
+  for (const AlertSubject& one : health.holding) {
+    if (is_marked_subject(one.machine) && !planner.is_reported(one))
+      fresh[one] = key_area_of(state_, diagnosis.paths.at(one.machine.substr(1)));
+  }
+  return fresh;
+}
+
+// All subjects of a code were last reported together, although only the first one's entry may say so.
 void AlertService::inherit(AlertPlanner& planner) const {
+  std::map<std::string, WallMs> told;
+  for (const auto& [key, entry] : state_.alerts().all()) {
+    WallMs& latest = told[AlertSubject::parse(key).code];
+    latest = std::max(latest, entry.told);
+  }
   const Instant known =
       executor_.now() + settings_.settling + kSettlingPerChunk * static_cast<std::int64_t>(state_.chunks().size());
   for (const auto& [key, entry] : state_.alerts().all()) {
-    const std::chrono::milliseconds ago(journal_.now() - entry.told);
-    if (entry.told != 0) planner.inherit(AlertSubject::parse(key), executor_.now() - ago, known);
+    const AlertSubject subject = AlertSubject::parse(key);
+    const std::chrono::milliseconds ago(journal_.now() - told.at(subject.code));
+    if (entry.told != 0) planner.inherit(subject, executor_.now() - ago, known);
   }
 }
 
 // Afterwards the log has exactly the subjects of this alert, or the code alone if it cannot hold the machines.
 void AlertService::note_delivered(const Alert& alert) {
+  std::set<std::string> noted;
   for (const auto& [key, entry] : state_.alerts().all()) {
-    if (entry.told != 0 && AlertSubject::parse(key).code == alert.code) unnoted_[key] = 0;
+    if (entry.told == 0 || AlertSubject::parse(key).code != alert.code) continue;
+    if (unnoted_.insert_or_assign(key, 0).second) noted.insert(key);
   }
   for (auto& [key, told] : unnoted_) {
     if (AlertSubject::parse(key).code == alert.code) told = 0;
   }
+  // The rest of the log's table stays free for codes and mutes.
+  const std::size_t room = (state_.level() >= kLevelOfWorkRecords ? Alerts::kWideCodesMax : Alerts::kCodesMax) / 2;
   const bool by_machine = !alert.machines.empty() && state_.has_level(kLevelOfMachineAlerts) &&
-                          state_.alerts().all().size() + unnoted_.size() + alert.machines.size() <= kMachinesNotedMax;
+                          state_.alerts().all().size() + unnoted_.size() + alert.machines.size() <= room;
   if (by_machine) {
-    for (const std::string& machine : alert.machines)
-      unnoted_[AlertSubject{alert.code, machine}.key()] = journal_.now();
+    for (const std::string& machine : alert.machines) {
+      const std::string key = AlertSubject{alert.code, machine}.key();
+      unnoted_[key] = journal_.now();
+      if (is_marked_subject(machine) && machine != alert.machines.front() && noted.contains(key)) unnoted_.erase(key);
+    }
   } else if (alert.firing) {
     unnoted_[alert.code] = journal_.now();
   }
@@ -110,7 +147,7 @@ Task<> AlertService::note_told() {
   }
 }
 
-AlertMessage AlertService::message_of(Alert alert, const HealthService::Report& report) const {
+AlertMessage AlertService::message_of(Alert alert, const HealthService::Report& report, const Fresh& fresh) const {
   const bus::ClusterStatus::Reply& status = report.facts.status;
   AlertMessage message{std::move(alert), status.cluster, status.address, executor_.wall_now()};
   message.page = health_.page();
@@ -123,9 +160,17 @@ AlertMessage AlertService::message_of(Alert alert, const HealthService::Report& 
   message.servers = fmt::format("{}", fmt::join(away, ", "));
   message.summary = report.diagnosis.summary;
   message.advice = report.diagnosis.advice;
+  // A message may be cut short, so it begins with what is new.
+  std::vector<std::string> known;
   for (const Diagnosis::Finding& one : report.diagnosis.findings) {
-    if (one.code == message.alert.code) message.findings.push_back(one.text);
+    if (one.code != message.alert.code) continue;
+    (fresh.contains({one.code, marked_subject(one.subject)}) ? message.findings : known).push_back(one.text);
   }
+  if (!message.findings.empty() && !message.summary.starts_with(message.findings.front())) {
+    message.summary = message.findings.front();
+    message.advice = advice_for(report.facts, message.alert.code);
+  }
+  std::ranges::move(known, std::back_inserter(message.findings));
   return message;
 }
 
@@ -149,6 +194,10 @@ Task<> AlertService::check_mutable(AlertSubject subject) {
 Task<bus::Done> AlertService::mute(bus::MuteAlert ask, bus::Caller caller) {
   const AlertSubject subject = AlertSubject::parse(ask.code);
   co_await check_mutable(subject);
+  if (ask.acknowledge) {
+    co_await acknowledge(std::move(ask.code), std::move(caller));
+    co_return bus::Done{};
+  }
   if (ask.for_ms > static_cast<std::uint64_t>(to_ms(kMuteMax)))
     co_await fail(Code::invalid_argument, "a mute lasts at most 365 days");
   // The digest covers what was asked for, not the clock.
@@ -160,10 +209,30 @@ Task<bus::Done> AlertService::mute(bus::MuteAlert ask, bus::Caller caller) {
   co_return bus::Done{};
 }
 
+// The digest covers only the request, because a repeat finds other alarms.
+Task<> AlertService::acknowledge(std::string code, bus::Caller caller) {
+  NoteAlertOp dismissal{.code = code, .muted_until = 1};
+  const std::uint32_t digest = digest_of(dismissal);
+  if (bus::is_reported_loss(code)) {
+    // Any mute dismisses the losses. One that has already ended has no other effect.
+    if (const WallMs left = state_.alerts().muted(code, journal_.now()); left > 0)
+      dismissal.muted_until = journal_.now() + left;
+    (void)co_await journal_.commit(std::move(dismissal), caller.request, digest, caller.index);
+  } else if (std::optional<NoteWorkOp> op = work_.acknowledge(code)) {
+    if (state_.level() >= kLevelOfWorkRecords)
+      (void)co_await journal_.commit(*std::move(op), caller.request, digest, caller.index);
+  } else {
+    co_await fail(Code::invalid_argument,
+                  "{} reports a condition, and clears when that ends; use `health mute` to silence its alerts", code);
+  }
+  log::info("alert_acknowledged", {{"code", code}});
+}
+
 Task<bus::ListMutes::Reply> AlertService::list_mutes(bus::ListMutes, bus::Caller) {
   bus::ListMutes::Reply reply;
   for (const auto& [code, entry] : state_.alerts().all()) {
-    if (const WallMs left = entry.muted_until - journal_.now(); left > 0) reply.mutes.push_back({code, left});
+    if (const WallMs left = entry.muted_until - journal_.now(); left > 0 && code != kUpgradeTimerKey)
+      reply.mutes.push_back({code, left});
   }
   co_return reply;
 }

@@ -22,7 +22,7 @@ class AlertService {
     bool to_chat = false;  // people read each alert, so an outage is reported only once
   };
 
-  AlertService(Executor& executor, const MasterState& state, Journal& journal, HealthService& health,
+  AlertService(Executor& executor, const MasterState& state, Journal& journal, HealthService& health, WorkMonitor& work,
                Settings settings);
 
   void serve(bus::Endpoint& endpoint);
@@ -35,7 +35,13 @@ class AlertService {
   Task<bus::TestAlert::Reply> test(bus::TestAlert ask, bus::Caller caller);
 
  private:
-  AlertMessage message_of(Alert alert, const HealthService::Report& report) const;
+  // The marked subjects that are active but not reported yet, each with its area for the budget.
+  using Fresh = std::map<AlertSubject, std::string>;
+
+  Fresh fresh_subjects(const AlertPlanner::Health& health, const AlertPlanner& planner,
+                       const Diagnosis& diagnosis) const;
+  AlertMessage message_of(Alert alert, const HealthService::Report& report, const Fresh& fresh = {}) const;
+  Task<> acknowledge(std::string code, bus::Caller caller);
   void inherit(AlertPlanner& planner) const;
   // invalid_argument; refused before an upgrade is finalized.
   Task<> check_mutable(AlertSubject subject);
@@ -47,6 +53,7 @@ class AlertService {
   const MasterState& state_;
   Journal& journal_;
   HealthService& health_;
+  WorkMonitor& work_;
   const Settings settings_;
 
   // State.

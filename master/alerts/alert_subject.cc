@@ -20,7 +20,17 @@ static_assert(std::ranges::all_of(bus::kHealthCodes, [](const bus::HealthCode& o
 AlertSubject AlertSubject::parse(std::string_view key) {
   const std::size_t at = key.find('@');
   if (at == std::string_view::npos) return {std::string(key)};
-  return {std::string(key.substr(0, at)), alert_name_of(key.substr(at + 1))};
+  const std::string_view machine = key.substr(at + 1);
+  return {std::string(key.substr(0, at)), is_marked_subject(machine) ? std::string(machine) : alert_name_of(machine)};
+}
+
+std::vector<std::string> names_in(const std::vector<std::string>& list, Listed which) {
+  std::vector<std::string> names;
+  for (const std::string& one : list) {
+    const bool is_marked = is_marked_subject(one);
+    if (which != (is_marked ? Listed::machines : Listed::subjects)) names.push_back(one.substr(is_marked ? 1 : 0));
+  }
+  return names;
 }
 
 std::string alert_name_of(std::string_view machine) {
@@ -28,10 +38,12 @@ std::string alert_name_of(std::string_view machine) {
   return fmt::format("{}~{:08x}", machine.substr(0, kAlertNameMax - 9), crc32c(machine));
 }
 
-std::vector<AlertSubject> subjects_of(const std::string& code, const Diagnosis& diagnosis) {
+std::vector<AlertSubject> subjects_of(const std::string& code, const Diagnosis& diagnosis, bool with_marked) {
   std::vector<AlertSubject> subjects;
   for (const Diagnosis::Finding& one : diagnosis.findings) {
-    if (one.code == code) subjects.push_back({code, alert_name_of(one.machine)});
+    if (one.code != code) continue;
+    subjects.push_back(
+        {code, with_marked && !one.subject.empty() ? marked_subject(one.subject) : alert_name_of(one.machine)});
   }
   if (subjects.empty()) subjects.push_back({code});
   return subjects;

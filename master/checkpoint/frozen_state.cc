@@ -66,6 +66,7 @@ void FrozenState::freeze_small_tables(const MasterState& state) {
   stacked_[PieceKind::groups] = tables.groups.freeze(state.level() >= kLevelOfLosses);
   stacked_[PieceKind::claims] = tables.claims.freeze();
   stacked_[PieceKind::barred_files] = tables.names.trash().freeze_barred();
+  stacked_[PieceKind::work] = tables.work.freeze();
   stacked_[PieceKind::mounts] = tables.mounts.freeze();
   stacked_[PieceKind::directory_groups] = tables.directory_groups.freeze();
   if (tables.names.pending_copy()) stacked_[PieceKind::pending_copy] = tables.names.pending_copy()->freeze();
@@ -250,6 +251,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.cuts.load(piece);
     case PieceKind::barred_files:
       return state_.tables_.names.trash().load_barred(piece);
+    case PieceKind::work:
+      return state_.tables_.work.load(piece);
     case PieceKind::claims:
       return state_.tables_.claims.load(piece);
     case PieceKind::restored:

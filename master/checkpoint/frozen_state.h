@@ -62,9 +62,10 @@ enum class PieceKind : std::uint8_t {
   claims = 42,
   undeletes = 43,
   cuts = 44,
-  barred_files = 45
+  barred_files = 45,
+  work = 46
 };
-inline constexpr PieceKind kLastPiece = PieceKind::barred_files;
+inline constexpr PieceKind kLastPiece = PieceKind::work;
 
 class FrozenState {
  public:

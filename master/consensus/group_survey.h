@@ -47,6 +47,7 @@ class GroupSurvey {
   // The group has a leader, of which this master is no member.
   bool removed() const { return removed_; }
   const std::string& quorum_loss() const { return quorum_.loss(); }
+  const std::optional<QuorumWatch::Outage>& last_outage() const { return quorum_.last_outage(); }
 
   Task<bus::MeetMaster::Reply> meet(bus::MeetMaster ask, bus::Caller caller);
 

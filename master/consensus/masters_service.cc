@@ -4,6 +4,7 @@
 
 #include "base/encoding/crc32c.h"
 #include "base/log.h"
+#include "base/map_lookup.h"
 #include "base/runtime/chores.h"
 #include "base/scope_exit.h"
 #include "bus/address.h"
@@ -16,6 +17,8 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kMemberCheckInterval = 200ms;
+constexpr Duration kVersionCheckInterval = 2s;
+constexpr std::size_t kProgramNameMax = 64;
 constexpr Duration kTransferTime = 2s;
 constexpr Duration kChangeTime = 2s;  // how long a removal waits for another change
 constexpr Duration kChangePoll = 10ms;
@@ -149,6 +152,28 @@ Task<> MastersService::run() {
       log::info("master_votes", {{"address", promoted}, {"voters", group_.raft().members().voters.size()}});
   }
 }
+
+Task<> MastersService::check_versions() {
+  while (true) {
+    co_await sleep_for_chore(endpoint_->executor(), kVersionCheckInterval);
+    std::erase_if(too_old_, [this](const auto& one) { return !group_.raft().members().has(one.first); });
+    if (too_old_.empty() && !group_.followers().any_lagging()) continue;
+    for (const bus::MasterInfo& one : masters()) {
+      if (one.id == group_.raft().self() || group_.followers().caught_up(one.id)) {
+        too_old_.erase(one.id);
+        continue;
+      }
+      const bus::Hello ask{endpoint_->program()};
+      const bus::CallOptions options{kVersionCheckInterval};
+      const Result<bus::Hello::Reply> said =
+          co_await endpoint_->call(bus::Peer::at(one.address), ask, options).outcome();
+      if (said && said->level < state_.level()) too_old_[one.id] = said->program.substr(0, kProgramNameMax);
+      if (said && said->level >= state_.level()) too_old_.erase(one.id);
+    }
+  }
+}
+
+std::string MastersService::too_old(MasterId master) const { return find_or(too_old_, master); }
 
 Task<bus::ListMasters::Reply> MastersService::list(bus::ListMasters, bus::Caller) {
   const raft::Raft& raft = group_.raft();

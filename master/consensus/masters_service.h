@@ -40,6 +40,11 @@ class MastersService {
   // Promotes learners that have caught up, and logs the new addresses of masters that have moved.
   Task<> run();
 
+  // Asks the masters that do not keep up for their versions. Runs until it is cancelled.
+  Task<> check_versions();
+  // The program of a master that lags because it cannot read this log, such as "gfs-master 0.5.0"; otherwise empty.
+  std::string too_old(MasterId master) const;
+
   // Explains why stopping these machines would cost the group its quorum. Returns an empty string if it would not.
   std::string needs(const std::set<std::string>& hosts) const;
 
@@ -68,6 +73,7 @@ class MastersService {
   Checkpointer& checkpointer_;
   RaftDriver& group_;
   const std::function<Task<>(std::uint64_t)> leave_alone_;
+  std::map<MasterId, std::string> too_old_;
   bus::Endpoint* endpoint_ = nullptr;
   CheckKey check_key_;
   bool changing_ = false;

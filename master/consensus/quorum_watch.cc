@@ -24,6 +24,8 @@ QuorumWatch::News QuorumWatch::observe(const View& view, Instant now) {
   loss_ = fmt::format("{}: {} of {} are needed, and {} {} not answer", bus::kNoQuorum, needed, view.voters,
                       fmt::join(view.silent, " and "), view.silent.size() == 1 ? "does" : "do");
   if (!lost_since_) lost_since_ = now;
+  if (now - *lost_since_ >= kQuorumLostFor)
+    outage_ = {*lost_since_, now, fmt::format("{}", fmt::join(view.silent, " and "))};
   return now - *lost_since_ >= kQuorumLostFor && !std::exchange(logged_, true) ? News::lost : News::none;
 }
 

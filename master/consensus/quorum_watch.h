@@ -27,11 +27,18 @@ class QuorumWatch {
   News observe(const View& view, Instant now);
   // A sentence for people; empty while a majority answers.
   const std::string& loss() const { return loss_; }
+  // The latest loss that was reported.
+  struct Outage {
+    Instant began{}, ended{};
+    std::string silent;  // the names of the masters
+  };
+  const std::optional<Outage>& last_outage() const { return outage_; }
 
  private:
   std::string loss_;
   std::optional<Instant> lost_since_;
   bool logged_ = false;
+  std::optional<Outage> outage_;
 };
 
 }  // namespace gfs::master

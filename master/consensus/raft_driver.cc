@@ -20,6 +20,7 @@ namespace {
 constexpr std::size_t kApplyAtOnce = 256;  // entries in one turn of the loop
 constexpr Duration kIdleAfter = 1s;
 constexpr std::size_t kAddressMax = 256, kAddressesMax = 256;
+constexpr Duration kTurnsWithin = 1min;
 
 // Derives the id of a cluster's first master from the cluster id.
 MasterId founder_of(ClusterId cluster) {
@@ -369,7 +370,17 @@ void RaftDriver::note_address(MasterId master, const bus::Address& address) {
   if (master == raft_.self() || !address.contains("://") || address.size() > kAddressMax) return;
   if (addresses_.size() >= kAddressesMax)
     std::erase_if(addresses_, [this](const auto& one) { return !raft_.members().has(one.first); });
-  addresses_[master] = address;
+  const bus::Address before = std::exchange(addresses_[master], address);
+  if (before.empty() || before == address || !raft_.members().has(master)) return;
+  Move& move = moves_[master];
+  const bool returns = move.from == address && now() - move.at < kTurnsWithin;
+  move = {before, now(), returns ? move.returns + 1 : 0};
+}
+
+bus::Address RaftDriver::other_address_of(MasterId master) const {
+  const auto move = moves_.find(master);
+  const bool takes_turns = move != moves_.end() && move->second.returns >= 3 && now() - move->second.at < kTurnsWithin;
+  return takes_turns ? move->second.from : bus::Address();
 }
 
 Result<> RaftDriver::hand_over(MasterId to) {

@@ -101,6 +101,9 @@ class RaftDriver final : public OpLog {
   bool stopped() const { return stopped_; }
   // Returns the address of a master, or an empty address if it is unknown.
   bus::Address address_of(MasterId master) const;
+  // The second address of a master that has lately gone back and forth between two, as a copy of its directory on another
+  // machine does. Empty: there is none.
+  bus::Address other_address_of(MasterId master) const;
   bus::Address leader() const { return address_of(raft_.leader()); }
   // When this process first knew of a leader, which may be itself.
   Instant led_since() const { return led_since_.value_or(now()); }
@@ -216,6 +219,12 @@ class RaftDriver final : public OpLog {
   std::uint64_t tail_begin_ = 1;
   std::deque<std::string> tail_;                // the entries that are not applied yet
   std::map<MasterId, bus::Address> addresses_;  // learned from their messages
+  struct Move {
+    bus::Address from;
+    Instant at{};
+    unsigned returns = 0;  // to the previous address, in quick succession
+  };
+  std::map<MasterId, Move> moves_;  // the latest one of each member
   Phase phase_ = Phase::following;
   std::uint64_t lead_term_ = 0;
   MasterId last_leader_;

@@ -31,7 +31,8 @@ std::vector<DeletionWarning> recent_losses(const MasterState& state, WallMs now)
   for (const auto& [subject, loss] : state.deletions().losses()) {
     const bool is_gone = subject.kind == DeletionRecords::Kind::kept_by_fetch && !state.names().find(subject.path);
     if (DeletionRecords::is_reported(subject, loss, now) && !is_gone)
-      warnings.push_back({std::string(DeletionRecords::health_code(subject.kind)), describe_loss(subject, loss)});
+      warnings.push_back(
+          {std::string(DeletionRecords::health_code(subject.kind)), describe_loss(subject, loss), subject.path});
   }
   return warnings;
 }

@@ -12,6 +12,7 @@ namespace gfs::master {
 
 struct DeletionWarning {
   std::string code, text;
+  std::string path = {};  // of the directory or the file
 };
 
 // Returns the losses of the last day.

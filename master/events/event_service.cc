@@ -387,7 +387,7 @@ Task<bus::Done> EventService::remove_cursor(bus::RemoveCursor ask, bus::Caller c
   co_return bus::Done{};
 }
 
-Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::Caller caller) {
+Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors ask, bus::Caller caller) {
   bus::ListCursors::Reply reply;
   const std::string directory = directory_of(caller);
   std::size_t text_bytes = 0;
@@ -412,6 +412,7 @@ Task<bus::ListCursors::Reply> EventService::list_cursors(bus::ListCursors, bus::
   reply.restored_to = {cut.epoch, cut.index, bus::EventPosition::kWhole};
   reply.restored_ms = cut.order;
   reply.restoring = state_.restored().is_unsettled();
+  if (ask.with_lags && add_lags) co_await add_lags(reply);
   co_return reply;
 }
 

@@ -44,6 +44,9 @@ class EventService {
     if (showing_ != 0) endpoint_->executor().cancel(showing_);
   }
 
+  // Sets the fields that bus::ListCursors::with_lags asks for. May be empty.
+  std::function<Task<>(bus::ListCursors::Reply&)> add_lags;
+
   void serve(bus::Endpoint& endpoint);
   // Runs for ever. Every second it publishes the end of the log.
   Task<> run();

@@ -59,6 +59,8 @@ class LiveEvents {
   // Skips the events that do not match. Returns the encoding of the next one, if a subscriber that has read the log up
   // to `logged` may have it; else null.
   const Bytes* peek(Reader& reader, const bus::EventPosition& logged) const;
+  // Makes the producers of a topic work until some seconds after `until`.
+  void want(Topic topic, Instant until);
   std::string id_of(std::uint64_t number) const { return fmt::format("{:016x}-{}", stream_, number); }
 
   // Called for each event when it is released.
@@ -81,7 +83,6 @@ class LiveEvents {
   };
 
   const Entry& append(Topic topic, bus::Event event);
-  void want(Topic topic, Instant until);
   void release();
 
   // Set once.

@@ -7,28 +7,25 @@
 #include <cctype>
 #include <map>
 
+#include "base/escape.h"
+#include "base/map_lookup.h"
 #include "base/units.h"
 #include "bus/monitoring/health_codes.h"
+#include "master/work/work_review.h"
 
 namespace gfs::master {
 
 namespace {
 
 constexpr std::size_t kNamesListed = 3;
+constexpr std::string_view kCheckPower = "Check its power and its network cable.";
 
 // A clause of the summary, and what to do about it.
 struct HealthCause {
   std::string text, advice = {};
 };
 
-std::string spoken_time(Duration time) {
-  if (time >= 48h) return fmt::format("{} days", time / 24h);
-  if (time >= 2h) return fmt::format("{} h", time / 1h);
-  if (time >= 2min) return fmt::format("{} min", time / 1min);
-  return fmt::format("{} s", std::max<std::int64_t>(time / 1s, 1));
-}
-
-std::string spoken_time(HealthFacts::Silence silence) {
+std::string spoken_silence(HealthFacts::Silence silence) {
   return (silence.exact ? "" : "at least ") + spoken_time(silence.time);
 }
 
@@ -69,15 +66,18 @@ class HealthFindings {
   explicit HealthFindings(const HealthFacts& facts) : facts_(facts) {
     for (const HealthFacts::Master& one : facts.masters) look_at(one);
     for (const HealthFacts::Chunkserver& one : facts.servers) look_at(one);
-    look_at(facts.overdue);
-    look_at_warnings(facts.warning_cursors);
-    look_at(facts.groups);
+    look_at_cursors();
     look_at(facts.deletions);
+    for (const Stoppage& one : facts.stoppages) {
+      const std::string code(one.code());
+      add_subject(code, one.subject, one.path, one.text, first_.contains(code) ? "" : advice_for(facts, code));
+    }
     if (const std::string code = "GFS_REPAIR_NEEDS_SPACE"; has_code(facts, code))
       all_.push_back({code, {}, cause_of_code(facts, code).text});
   }
 
   const std::vector<Diagnosis::Finding>& all() const { return all_; }
+  const std::map<std::string, std::string>& paths() const { return paths_; }
 
   std::optional<HealthCause> cause_of(const std::string& code) const {
     const auto first = first_.find(code);
@@ -109,13 +109,21 @@ class HealthFindings {
     if (!one.backup_fault.empty())
       add(one, "GFS_BACKUP_FAILING", "cannot keep its backup in " + one.backup_fault,
           "Check that disk, and that the service may write there.");
-    if (!one.answers && !one.why_down.empty()) {
+    if (!one.other_address.empty()) {
+      const auto [first, second] = std::minmax(one.address, one.other_address);
+      all_.push_back({"GFS_MASTERS_DUPLICATED", {}, fmt::format("one master runs at both {} and {}", first, second)});
+      first_.try_emplace(all_.back().code, HealthCause{all_.back().text, advice_for(facts_, all_.back().code)});
+    }
+    if (!one.too_old.empty() && (one.answers || !one.votes)) {
+      add(one, "GFS_MASTERS_LAGGING", fmt::format("runs {}, which is too old for this cluster's log", one.too_old),
+          "Upgrade gfs there.");
+    } else if (!one.answers && !one.why_down.empty()) {
       add(one, one.votes ? "GFS_MASTERS_AWAY" : "GFS_MASTERS_LAGGING", "cannot serve: " + one.why_down, {});
     } else if (one.votes && !one.answers) {
       const auto others =
           std::ranges::count_if(facts_.masters, [](const auto& each) { return each.votes && each.answers; });
       add(one, "GFS_MASTERS_AWAY",
-          fmt::format("has not answered for {}{}", spoken_time(one.silence),
+          fmt::format("has not answered for {}{}", spoken_silence(one.silence),
                       others > 1 ? fmt::format("; the other {} continue", others) : ""),
           {});
     } else if (!one.keeps_up) {
@@ -138,7 +146,8 @@ class HealthFindings {
     const std::string more_space = advice_on_space(facts_.status.space);
     if (one.state == "lost" && !one.maint)
       add(one, "GFS_SERVERS_LOST",
-          one.why_down.empty() ? "has not answered for " + spoken_time(one.silence) : "cannot serve: " + one.why_down,
+          one.why_down.empty() ? "has not answered for " + spoken_silence(one.silence)
+                               : "cannot serve: " + one.why_down,
           {});
     look_at_directory(one);
     if (one.unreachable) add(one, "GFS_SERVERS_UNREACHABLE", "cannot be reached by the other servers", why);
@@ -182,50 +191,44 @@ class HealthFindings {
         "Remove the disk from the data setting, or empty it if its chunks are no longer needed.");
   }
 
-  // Cursors belong to no machine, so they share one finding, and one alert.
-  void look_at(const std::vector<HealthFacts::OverdueCursor>& cursors) {
-    const std::string code = "GFS_MIRROR_BEHIND";
-    if (cursors.empty() || !has_code(facts_, code)) return;
-    std::vector<std::string> clauses;
-    for (const HealthFacts::OverdueCursor& one : cursors)
-      clauses.push_back(fmt::format("{} has not caught up for {}", one.name, spoken_time(one.behind)));
-    const std::string text = "the cursor " + list_of_names(clauses);
-    all_.push_back({code, {}, text});
-    first_.try_emplace(code, HealthCause{text, "`gfs-cli mirror ls` shows the reason."});
+  void add_subject(const std::string& code, std::string subject, const std::string& path, const std::string& text,
+                   const std::string& advice) {
+    if (!has_code(facts_, code)) return;
+    paths_[subject] = path;
+    all_.push_back({code, {}, text, std::move(subject)});
+    first_.try_emplace(code, HealthCause{text, advice});
   }
 
-  void look_at_warnings(const std::vector<std::string>& cursors) {
-    const std::string code = "GFS_MIRROR_WARNING";
-    if (cursors.empty() || !has_code(facts_, code)) return;
-    const std::string text = "there is a warning from " + list_of_names(cursors);
-    all_.push_back({code, {}, text});
-    first_.try_emplace(code, HealthCause{text, "`gfs-cli mirror ls` shows it."});
-  }
-
-  void look_at(const std::vector<bus::ListGroups::Group>& groups) {
-    const std::string code = "GFS_GROUP_STALLED";
-    std::vector<std::string> clauses;
-    for (const bus::ListGroups::Group& one : groups) {
-      if (one.stalled_ms == 0) continue;
-      clauses.push_back(fmt::format("{} on {} has finished no job for {}", one.name, one.path,
-                                    spoken_time(std::chrono::milliseconds(one.stalled_ms))));
+  void look_at_cursors() {
+    const auto add = [this](const std::string& code, const std::string& name, const std::string& text,
+                            const std::string& advice) {
+      add_subject(code, "cursor " + shown_name(name), find_or(facts_.cursor_scopes, name, std::string()), text, advice);
+    };
+    for (const HealthFacts::OverdueCursor& one : facts_.overdue) {
+      add("GFS_MIRROR_BEHIND", one.name,
+          fmt::format("the cursor {} has not caught up for {}", one.name, spoken_time(one.behind)),
+          "`gfs-cli mirror ls` shows the reason.");
     }
-    if (clauses.empty() || !has_code(facts_, code)) return;
-    const std::string text = "the consumer group " + list_of_names(clauses);
-    all_.push_back({code, {}, text});
-    first_.try_emplace(code, HealthCause{text, "`gfs-cli group ls` shows its backlog and retries."});
+    for (const std::string& name : facts_.warning_cursors)
+      add("GFS_MIRROR_WARNING", name, "there is a warning from " + name, "`gfs-cli mirror ls` shows it.");
   }
 
   void look_at(const std::vector<DeletionWarning>& deletions) {
-    std::map<std::string, std::vector<std::string>> by_code;
-    for (const DeletionWarning& one : deletions) by_code[one.code].push_back(one.text);
-    for (const auto& [code, clauses] : by_code) {
-      const bool names_all = code == "GFS_FILES_IN_DOUBT";  // the operator has to check each file
-      all_.push_back({code, {}, names_all ? fmt::format("{}", fmt::join(clauses, "; ")) : list_of_names(clauses)});
-      first_.try_emplace(code, HealthCause{clauses.front(), cause_of_code(facts_, code).advice});
+    const std::string in_doubt = "GFS_FILES_IN_DOUBT";  // the operator has to check each file, so all are named
+    std::vector<std::string> files;
+    for (const DeletionWarning& one : deletions) {
+      if (one.code == in_doubt) {
+        files.push_back(one.text);
+      } else {
+        add_subject(one.code, shown_name(one.path), one.path, one.text, advice_for(facts_, one.code));
+      }
     }
+    if (files.empty()) return;
+    all_.push_back({in_doubt, {}, fmt::format("{}", fmt::join(files, "; "))});
+    first_.try_emplace(in_doubt, HealthCause{files.front(), advice_for(facts_, in_doubt)});
   }
 
+  std::map<std::string, std::string> paths_;
   const HealthFacts& facts_;
   std::vector<Diagnosis::Finding> all_;
   std::map<std::string, HealthCause> first_;
@@ -268,28 +271,39 @@ HealthCause cause_of_outage(const std::string& machine, const MachineOutage& out
             fmt::format("Check its firewall, and that {} is its address.", server->address)};
   }
   if (server != nullptr && server->state == "left")
-    return {fmt::format("{} was stopped {} ago", who, spoken_time(silence)), "Start it again. " + replace};
-  const std::string text = fmt::format("{} has been unreachable for {}", who, spoken_time(silence));
+    return {fmt::format("{} was stopped {} ago", who, spoken_silence(silence)), "Start it again. " + replace};
+  const std::string text = fmt::format("{} has been unreachable for {}", who, spoken_silence(silence));
   if (server != nullptr && server->runs) {
     return {text, fmt::format("It is running, but its heartbeats do not arrive. Check that no firewall blocks its "
                               "connections to {}.",
                               leader)};
   }
-  if (!outage.partial) return {text, "Check its power and its network cable. " + replace};
+  if (!outage.partial) return {text, fmt::format("{} {}", kCheckPower, replace)};
   const std::string firewall = server != nullptr ? "" : ", and that no firewall blocks " + outage.master->address;
   return {text, fmt::format("The machine is running, so check `systemctl status gfs-{}` there{}.", daemon, firewall)};
 }
 
 HealthCause cause_of_outages(const std::map<std::string, MachineOutage>& outages, const std::string& leader) {
   if (outages.size() == 1) return cause_of_outage(outages.begin()->first, outages.begin()->second, leader);
-  std::vector<std::string> names, texts;
+  std::vector<std::string> names, texts, advice, unexplained;
   for (const auto& [machine, outage] : outages) {
+    const HealthCause cause = cause_of_outage(machine, outage, leader);
     names.push_back(machine);
-    texts.push_back(cause_of_outage(machine, outage, leader).text);
+    texts.push_back(cause.text);
+    if (cause.advice.starts_with(kCheckPower)) {
+      unexplained.push_back(machine);
+    } else if (!cause.advice.empty() && advice.size() < kNamesListed) {
+      advice.push_back(fmt::format("On {}: {}", machine, cause.advice));
+    }
+  }
+  if (unexplained.size() == outages.size()) {
+    advice.emplace_back("Check their power and their network, including any switch that they share.");
+  } else if (!unexplained.empty()) {
+    advice.push_back(fmt::format("Check the power and the network of {}.", list_of_names(unexplained)));
   }
   return {outages.size() <= kNamesListed ? list_of_names(texts)
                                          : fmt::format("{} machines are down: {}", names.size(), list_of_names(names)),
-          "Check their power and their network, including any switch that they share."};
+          fmt::format("{}", fmt::join(advice, " "))};
 }
 
 HealthCause cause_of_missing_space(const HealthFacts& facts) {
@@ -335,20 +349,33 @@ HealthCause cause_of_code(const HealthFacts& facts, const std::string& code) {
 // At most two, the more urgent first: the outages, and the most serious code that they do not explain.
 std::vector<HealthCause> find_causes(const HealthFacts& facts, const HealthFindings& findings,
                                      const std::map<std::string, MachineOutage>& outages) {
+  std::vector<std::string> codes = facts.status.codes;
+  for (const Stoppage& one : facts.stoppages) std::erase(codes, one.code());
   const auto is_effect = [&outages](const std::string& code) {
     return follows_from_outage(code) || code == "GFS_CHUNKS_LOST" || code == "GFS_SERVERS_LOST" ||
            code == "GFS_MASTERS_AWAY" ||
            (!outages.empty() && (code == "GFS_SERVERS_UNREACHABLE" || code == "GFS_SERVERS_MAINT"));
   };
-  const auto worst = std::ranges::min_element(facts.status.codes, {}, [&](const std::string& code) {
+  const auto worst = std::ranges::min_element(codes, {}, [&](const std::string& code) {
     return std::tuple(is_effect(code), !bus::is_critical(code), code != "GFS_DISKS_BAD", code != "GFS_FEW_SERVERS");
   });
   std::vector<HealthCause> causes;
   if (!outages.empty()) causes.push_back(cause_of_outages(outages, facts.status.address));
-  if (worst == facts.status.codes.end() || (is_effect(*worst) && !causes.empty())) return causes;
+  if (worst == codes.end() || (is_effect(*worst) && !causes.empty())) return causes;
   causes.insert(bus::is_critical(*worst) ? causes.begin() : causes.end(),
                 findings.cause_of(*worst).value_or(cause_of_code(facts, *worst)));
   return causes;
+}
+
+// Stopped work comes before forecasts.
+HealthCause cause_of_stoppages(const HealthFacts& facts) {
+  const Stoppage& first =
+      *std::ranges::min_element(facts.stoppages, {}, [](const auto& one) { return one.alarm.kind; });
+  const std::size_t more = facts.stoppages.size() - 1;
+  return {more == 0
+              ? first.text
+              : fmt::format("{} (and {} with work)", first.text, counted_noun(more, "more problem", "more problems")),
+          advice_for(facts, std::string(first.code()))};
 }
 
 // Empty: it is not known yet.
@@ -405,7 +432,9 @@ Diagnosis diagnose(const HealthFacts& facts) {
   result.findings = findings.all();
   for (const auto& [machine, outage] : outages) result.down.push_back(machine);
   std::vector<std::string> clauses;
-  for (const HealthCause& cause : find_causes(facts, findings, outages)) {
+  std::vector<HealthCause> causes = find_causes(facts, findings, outages);
+  if (!facts.stoppages.empty()) causes.push_back(cause_of_stoppages(facts));
+  for (const HealthCause& cause : causes) {
     clauses.push_back(cause.text);
     if (result.advice.empty()) result.advice = cause.advice;
   }
@@ -417,9 +446,14 @@ Diagnosis diagnose(const HealthFacts& facts) {
     clauses.push_back(margin_of(facts));
   }
   std::erase(clauses, "");
-  result.summary = fmt::format("{}", fmt::join(clauses, "; "));
+  result.summary = escape_for_terminal(fmt::format("{}", fmt::join(clauses, "; ")));
+  result.advice = escape_for_terminal(result.advice);
+  for (Diagnosis::Finding& one : result.findings) one.text = escape_for_terminal(one.text);
+  result.paths = findings.paths();
   return result;
 }
+
+std::string advice_for(const HealthFacts& facts, const std::string& code) { return cause_of_code(facts, code).advice; }
 
 bool follows_from_outage(std::string_view code) {
   return code == "GFS_MASTERS_NO_SPARE" || code == "GFS_CHUNKS_UNDER_REPLICATED" || code == "GFS_FEW_SERVERS" ||

@@ -8,6 +8,7 @@
 // Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -18,6 +19,7 @@
 #include "bus/messages/client/master.h"
 #include "bus/messages/monitoring.h"
 #include "master/deletion/deletion_warnings.h"
+#include "master/work/stoppage.h"
 
 namespace gfs::master {
 
@@ -48,6 +50,8 @@ struct HealthFacts {
     std::optional<std::int64_t> clock_ahead_ms = {};
     bool full = false, nearly_full = false;
     std::string why_down = {}, damage = {}, backup_fault = {};  // as it has reported itself
+    std::string too_old = {};                                   // its program, if that cannot read the log
+    std::string other_address = {};                             // of a duplicate
   };
   struct OverdueCursor {
     std::string name;
@@ -66,6 +70,8 @@ struct HealthFacts {
   std::vector<bus::ListGroups::Group> groups = {};
   std::vector<DeletionWarning> deletions = {};
   std::set<ServerId> short_of_space = {};  // for repair
+  std::vector<Stoppage> stoppages = {};
+  std::map<std::string, std::string> cursor_scopes = {};  // of the cursors above that belong to a limited key
 };
 
 struct Diagnosis {
@@ -73,10 +79,15 @@ struct Diagnosis {
 
   std::string summary, advice;
   std::vector<Finding> findings;
-  std::vector<std::string> down;  // machines with a daemon that is not running or not reachable
+  std::vector<std::string> down;                  // machines with a daemon that is not running or not reachable
+  std::map<std::string, std::string> paths = {};  // of the findings' subjects, as in Stoppage
 };
 
+// No text of the result has a control character.
 Diagnosis diagnose(const HealthFacts& facts);
+
+// What to do about a code that is about no single machine.
+std::string advice_for(const HealthFacts& facts, const std::string& code);
 
 // Whether a machine that is down is enough to raise this code, although the code names no machine.
 bool follows_from_outage(std::string_view code);

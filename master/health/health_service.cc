@@ -1,11 +1,15 @@
 #include "master/health/health_service.h"
 
+#include "master/namespace/path.h"
+
 namespace gfs::master {
 namespace {
 
 constexpr Duration kSignOfLifeValid = 30s;
 
-// A key that is limited to `directory` may list only its own cursors, and no consumer groups.
+constexpr std::size_t kFindingsOfCodeMax = 100;  // so that the reply fits into a message
+
+// A key that is limited to `directory` sees only the names of its own cursors, groups, gateways and directories.
 void hide_outside(std::string_view directory, const Cursors& cursors, HealthFacts& facts) {
   const auto hidden = [&](const std::string& name) {
     const Cursor* cursor = cursors.find(name);
@@ -15,6 +19,18 @@ void hide_outside(std::string_view directory, const Cursors& cursors, HealthFact
   std::erase_if(facts.warning_cursors, hidden);
   facts.groups.clear();
   facts.deletions.clear();
+  std::erase_if(facts.stoppages, [directory](const Stoppage& one) { return !is_in(directory, one.path); });
+}
+
+std::vector<Diagnosis::Finding> first_findings(std::vector<Diagnosis::Finding> all) {
+  std::map<std::string, std::size_t> counts;
+  std::erase_if(all, [&counts](const Diagnosis::Finding& one) {
+    return !one.subject.empty() && ++counts[one.code] > kFindingsOfCodeMax;
+  });
+  for (const auto& [code, count] : counts) {
+    if (count > kFindingsOfCodeMax) all.push_back({code, {}, fmt::format("and {} more", count - kFindingsOfCodeMax)});
+  }
+  return all;
 }
 
 }  // namespace
@@ -49,8 +65,11 @@ Task<HealthService::Report> HealthService::report() {
     if (cursor.status.overdue(now))
       facts.overdue.push_back({name, std::chrono::milliseconds(cursor.status.behind(now))});
     if (!cursor.status.warning().empty()) facts.warning_cursors.push_back(name);
+    if (!cursor.status.scope.empty() && (cursor.status.overdue(now) || !cursor.status.warning().empty()))
+      facts.cursor_scopes[name] = cursor.status.scope;
   }
   facts.groups = from_.groups.list();
+  facts.stoppages = from_.work.stoppages();
   facts.deletions = from_.admin.deletions();
   if (facts.status.room.missing > 0) facts.short_of_space = from_.admin.short_of_space();
   report.diagnosis = diagnose(facts);
@@ -59,10 +78,13 @@ Task<HealthService::Report> HealthService::report() {
 
 Task<bus::Diagnose::Reply> HealthService::explain(bus::Diagnose, bus::Caller caller) {
   HealthFacts facts = (co_await report()).facts;
-  if (caller.sender && !caller.sender->path.empty()) hide_outside(caller.sender->path, from_.state.cursors(), facts);
+  const bool is_limited = caller.sender && !caller.sender->path.empty();
+  if (is_limited) hide_outside(caller.sender->path, from_.state.cursors(), facts);
+  std::vector<std::string> older;
+  if (!is_limited) older = co_await from_.older_clients();
   Diagnosis found = diagnose(facts);
-  co_return bus::Diagnose::Reply{std::move(found.summary), std::move(found.advice), std::move(found.findings),
-                                 from_.page()};
+  co_return bus::Diagnose::Reply{std::move(found.summary), std::move(found.advice),
+                                 first_findings(std::move(found.findings)), from_.page(), std::move(older)};
 }
 
 HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, const bus::ServerInfo& info) const {
@@ -112,6 +134,8 @@ HealthFacts::Master HealthService::facts_of(const std::string& machine, const bu
   facts.nearly_full = from_.group.followers().fill_of(info.id) == DiskFill::nearly_full;
   facts.why_down = from_.faults.why_down(hex(info.id), facts.silence.time);
   facts.damage = from_.faults.damage_of(hex(info.id));
+  facts.too_old = from_.masters.too_old(info.id);
+  facts.other_address = from_.group.other_address_of(info.id);
   facts.backup_fault = from_.faults.backup_fault_of(hex(info.id));
   return facts;
 }

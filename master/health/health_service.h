@@ -11,6 +11,7 @@
 #include "master/health/diagnosis.h"
 #include "master/queues/group_monitor.h"
 #include "master/services/admin_service.h"
+#include "master/work/work_monitor.h"
 
 namespace gfs::master {
 
@@ -24,8 +25,10 @@ class HealthService {
     AdminService& admin;
     MastersService& masters;
     GroupMonitor& groups;
+    WorkMonitor& work;
     const DirectoryFaults& faults;
     std::function<std::string()> page;  // the URL of this master's web page
+    std::function<Task<std::vector<std::string>>()> older_clients;
   };
   // The cluster at one moment.
   struct Report {

@@ -31,6 +31,7 @@ Task<bus::MountWait::Reply> LockService::wait(bus::MountWait ask, bus::Caller ca
   leases_.renew(ask.mount);
   leases_.note_poll(ask.mount, until);
   leases_.set_counters(ask.mount, ask.counters);
+  leases_.set_version(ask.mount, ask.version);
   std::ranges::sort(ask.returning);
   while (true) {
     // A reply with the old term would tell the mount that its locks are safe for another lease.

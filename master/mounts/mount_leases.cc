@@ -34,6 +34,16 @@ Duration MountLeases::silence(std::uint64_t mount) const {
   return executor_.now() - since;
 }
 
+void MountLeases::set_version(std::uint64_t mount, std::string_view version) {
+  constexpr std::size_t kVersionMax = 32;
+  leases_[mount].version = version.empty() ? bus::kUnreportedVersion : version.substr(0, kVersionMax);
+}
+
+std::string MountLeases::version(std::uint64_t mount) const {
+  const auto found = leases_.find(mount);
+  return found == leases_.end() ? std::string() : found->second.version;
+}
+
 bus::MountCounters MountLeases::counters(std::uint64_t mount) const {
   const auto found = leases_.find(mount);
   return found == leases_.end() ? bus::MountCounters() : found->second.counters;

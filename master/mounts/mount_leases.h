@@ -37,6 +37,9 @@ class MountLeases {
 
   void set_counters(std::uint64_t mount, const bus::MountCounters& counters) { leases_[mount].counters = counters; }
   bus::MountCounters counters(std::uint64_t mount) const;
+  // As in bus::MountWait, and as in bus::ListMounts.
+  void set_version(std::uint64_t mount, std::string_view version);
+  std::string version(std::uint64_t mount) const;
 
   // Asks the session for the file's token, for as long as it has it, but at most until `until`.
   void recall(std::uint64_t mount, InodeId file, Instant until);
@@ -59,6 +62,7 @@ class MountLeases {
     std::optional<Instant> heard;
     Instant idle_until{};
     bus::MountCounters counters;
+    std::string version;
     std::map<InodeId, Instant> recalls;
     WaitList<> news;
   };

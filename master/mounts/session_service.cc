@@ -135,7 +135,8 @@ Task<bus::ListMounts::Reply> SessionService::list(bus::ListMounts ask, bus::Call
     if (reply.more) break;
     const auto& [mount, session] = *at;
     reply.mounts.push_back({mount, session.host, session.mountpoint, session.path, session.key,
-                            to_ms(leases_.silence(mount)), session.files.size(), leases_.counters(mount)});
+                            to_ms(leases_.silence(mount)), session.files.size(), leases_.counters(mount),
+                            leases_.version(mount)});
     bytes += sizeof(bus::ListMounts::Mount) + session.host.size() + session.mountpoint.size() + session.path.size();
   }
   co_return reply;

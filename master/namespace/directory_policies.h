@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -20,6 +21,13 @@ namespace gfs::master {
 class DirectoryPolicies {
  public:
   static constexpr std::size_t kMax = 10000;
+  // The quota of `limited` has no room for this many bytes or names in `directory`.
+  struct Refusal {
+    InodeId directory, limited;
+    bool of_names = false;
+    std::uint64_t wanted = 0;
+  };
+  using Refused = std::function<void(const Refusal&)>;
 
   // nullptr: the directory has no rules of its own.
   const bus::Policy* find(InodeId directory) const;
@@ -40,6 +48,8 @@ class DirectoryPolicies {
     return true;
   }
   std::string dump() const;
+
+  Refused on_refusal;  // may be empty; not part of the state
 
  private:
   std::map<InodeId, bus::Policy> policies_;

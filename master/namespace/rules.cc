@@ -16,6 +16,10 @@ bool exceeds(std::int64_t quota, std::uint64_t used, std::uint64_t more, std::ui
   return used > most || more - less > most - used;
 }
 
+void note_quota_refusal(const Namespace& names, const DirectoryPolicies::Refusal& refusal) {
+  if (names.policies().on_refusal) names.policies().on_refusal(refusal);
+}
+
 KeepRule inherited_keep_rule(const Namespace& names, InodeId name) {
   for (InodeId at = name; at.value != 0 && at != names.snapshots().directory(); at = names.inode(at)->parent) {
     if (const Retention::Rule* rule = names.retention().rule(at)) return {*rule, at};
@@ -74,10 +78,12 @@ Result<> check_quota(const Namespace& names, InodeId directory, const Usage& mor
     Usage used = names.usage(at);
     used -= gone;
     if (exceeds(policy->quota_files, used.names(), more.names(), less.names())) {
+      note_quota_refusal(names, {directory, at, true, more.names() - less.names()});
       return fail(Code::quota_exceeded, "{} may hold {} files and directories, has {}, and would get {} more",
                   names.name_of(at), policy->quota_files, used.names(), more.names() - less.names());
     }
     if (exceeds(policy->quota_bytes, used.bytes, more.bytes, less.bytes)) {
+      note_quota_refusal(names, {directory, at, false, more.bytes - less.bytes});
       return fail(Code::quota_exceeded, "{} may hold {} bytes, has {}, and would get {} more", names.name_of(at),
                   policy->quota_bytes, used.bytes, more.bytes - less.bytes);
     }
@@ -110,6 +116,7 @@ Result<> check_upload_growth(const Namespace& names, InodeId file, WallMs ordina
       return true;
     });
     if (exceeds(policy->quota_bytes, names.usage(at).bytes, open + 1, replaced)) {
+      note_quota_refusal(names, {names.directory_of(file), at, false, open + 1 - replaced});
       return fail(Code::quota_exceeded, "the quota of {} is {} bytes; it has {}, and {} more in unfinished uploads",
                   names.name_of(at), policy->quota_bytes, names.usage(at).bytes, open);
     }

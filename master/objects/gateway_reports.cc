@@ -8,22 +8,26 @@ namespace gfs::master {
 
 namespace {
 
-constexpr std::size_t kGatewaysMax = 64, kGatewayAddressMax = 300;
+constexpr std::size_t kGatewaysMax = 64, kGatewayAddressMax = 300, kGatewayVersionMax = 32;
 constexpr Duration kGatewayKept = 1h;
 
 }  // namespace
 
 void GatewayReports::serve(bus::Endpoint& endpoint) { endpoint.serve<&GatewayReports::report>(*this); }
 
-Task<bus::Done> GatewayReports::report(bus::ReportGateway ask, bus::Caller) {
+Task<bus::Done> GatewayReports::report(bus::ReportGateway ask, bus::Caller caller) {
   if (ask.address.size() > kGatewayAddressMax ||
       !std::ranges::all_of(ask.address, [](char c) { return c > ' ' && c <= '~'; }))
     co_await fail(Code::invalid_argument, "a gateway's address has at most {} printable characters",
                   kGatewayAddressMax);
   (void)co_await split_path(ask.root);
+  ask.version.resize(std::min(ask.version.size(), kGatewayVersionMax));
   latest_[ask.address] = {ask, executor_.now()};
+  if (ask.stopping) latest_.erase(ask.address);
   if (latest_.size() > kGatewaysMax)
     latest_.erase(std::ranges::min_element(latest_, {}, [](const auto& one) { return one.second.at; }));
+  // A gateway is ready even if the log accepts no entry.
+  if (on_report) (void)co_await on_report(std::move(ask), std::move(caller)).outcome();
   co_return bus::Done{};
 }
 

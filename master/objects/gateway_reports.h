@@ -3,6 +3,7 @@
 // Owned by Leadership; lives on its loop.
 #pragma once
 
+#include <functional>
 #include <map>
 
 #include "base/monitoring/sheet.h"
@@ -25,6 +26,9 @@ class GatewayReports {
   // Those that have reported within the last hour, by address.
   std::vector<Gateway> list() const;
   void observe(Sheet& sheet) const;
+
+  // Called for each valid report. May be empty.
+  std::function<Task<>(bus::ReportGateway, bus::Caller)> on_report;
 
  private:
   struct Received {

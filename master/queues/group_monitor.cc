@@ -8,11 +8,14 @@ namespace {
 
 constexpr std::size_t kMembersMax = 4096;  // that are counted in one group
 constexpr std::size_t kMarksMax = 64;
+constexpr std::size_t kArrivalsCompared = 16;  // the file with the lowest number may have been rewritten
+constexpr Duration kLookTime = 5s;
 
 }  // namespace
 
 void GroupMonitor::note_member(const Key& key, ClientId member, Duration lasts) {
   if (!exists(key)) return;
+  observed_[key].requested = now();
   std::map<ClientId, Member>& members = observed_[key].members;
   if (members.size() >= kMembersMax && !members.contains(member)) return;
   members[member].until = std::max(members[member].until, executor_.now() + lasts);
@@ -23,7 +26,20 @@ void GroupMonitor::note_left(const Key& key, ClientId member) {
 }
 
 void GroupMonitor::note_progress(const Key& key) {
-  if (const auto found = observed_.find(key); found != observed_.end()) found->second.busy_since.reset();
+  const auto found = observed_.find(key);
+  if (found == observed_.end()) return;
+  found->second.busy_since.reset();
+  found->second.has_progressed = true;
+}
+
+void GroupMonitor::note_look(const Key& key) {
+  const ConsumerGroup* group = state_.groups().find(key.first, key.second);
+  const Inode* file = state_.names().inode(key.first);
+  if (group == nullptr || file == nullptr || !group->taken.empty()) return;
+  Observed& seen = observed_[key];
+  if (const bus::RecordRange rest{group->frontier, file->size}; std::exchange(seen.looked_at, rest) != rest)
+    seen.looked_since = executor_.now();
+  if (executor_.now() - seen.looked_since >= kLookTime) seen.no_records_to = file->size;
 }
 
 bool GroupMonitor::note_first_number(const Key& key, ClientId member, std::uint64_t first) {
@@ -42,14 +58,60 @@ std::vector<GroupMonitor::Group> GroupMonitor::list() {
   return groups;
 }
 
-bool GroupMonitor::any_stalled() {
+std::vector<std::pair<GroupMonitor::Key, GroupMonitor::Activity>> GroupMonitor::activities() {
   observe_all();
-  const auto on_file = [this](const auto& one) { return stalled_for(one.first, one.second.taken.size()).has_value(); };
-  const auto on_directory = [this](const auto& one) {
-    return stalled_for(one.first, one.second.jobs().size()).has_value();
+  std::vector<std::pair<Key, Activity>> all;
+  const auto add = [&](const Key& key, bool has_work, std::size_t under_way) {
+    const Observed& seen = observed_.at(key);
+    all.emplace_back(key, Activity{has_work, !seen.members.empty(), seen.has_progressed, stalled_for(key, under_way)});
   };
-  return std::ranges::any_of(state_.groups().all(), on_file) ||
-         std::ranges::any_of(state_.directory_groups().all(), on_directory);
+  for (const auto& [key, group] : state_.groups().all()) add(key, !group.taken.empty(), group.taken.size());
+  for (const auto& [key, group] : state_.directory_groups().all())
+    add(key, group.waiting().size() > 0 || !group.jobs().empty(), group.jobs().size());
+  return all;
+}
+
+GroupMonitor::Waiting GroupMonitor::waiting(const Key& key) const {
+  const WallMs time = now();
+  Waiting waiting;
+  const auto add = [&](std::uint64_t size, WallMs since) {
+    waiting.size += size;
+    if (size > 0 && since != 0) waiting.longest = std::max(waiting.longest, time - since);
+  };
+  const auto is_first_attempt = [time](const auto& job) {
+    return !job.member.nil() && job.until > time && job.tries <= 1;
+  };
+  if (const DirectoryGroup* group = state_.directory_groups().find(key)) {
+    add(group->waiting().size(), first_arrival(*group));
+    for (const auto& [file, due] : group->settling().all()) add(due <= time ? 1 : 0, due);
+    for (const auto& [file, job] : group->jobs()) {
+      if (job.state == FileJob::State::withdrawn || job.until == FileJob::kBlocked || is_first_attempt(job)) continue;
+      add(1, job.since);
+    }
+  } else if (const ConsumerGroup* queue = state_.groups().find(key.first, key.second)) {
+    if (const std::deque<SizeMark>& marks = observed_.at(key).marks; !marks.empty())
+      add(marks.back().size - queue->frontier, marks.front().time);
+    for (const TakenRange& one : queue->taken)
+      add(is_first_attempt(one) ? 0 : one.range.to - one.range.from, one.since);
+  }
+  return waiting;
+}
+
+WallMs GroupMonitor::last_request(const Key& key) const {
+  const auto found = observed_.find(key);
+  return found == observed_.end() ? 0 : found->second.requested;
+}
+
+WallMs GroupMonitor::first_arrival(const DirectoryGroup& group) const {
+  WallMs first = now();
+  InodeId next;
+  for (std::size_t i = 0; i < kArrivalsCompared; ++i) {
+    next = group.waiting().next_after(next);
+    const Inode* file = state_.names().inode(next);
+    if (file == nullptr) break;
+    first = std::min(first, std::max(group.waiting().not_before(next), master_time(file->ctime_ns / kNsPerMs)));
+  }
+  return first;
 }
 
 WallMs GroupMonitor::master_time(WallMs shown) const {
@@ -85,8 +147,11 @@ void GroupMonitor::mark_size(const Key& key, const ConsumerGroup& group) {
   std::deque<SizeMark>& marks = observed_[key].marks;
   const Inode* file = state_.names().inode(key.first);
   const std::uint64_t size = file != nullptr ? file->size : 0;
-  std::erase_if(marks, [&](const SizeMark& one) { return one.size <= group.frontier || one.size > size; });
-  if (file == nullptr || size <= group.frontier || (!marks.empty() && marks.back().size == size)) return;
+  std::uint64_t& no_records_to = observed_[key].no_records_to;
+  if (no_records_to > size) no_records_to = 0;  // it was truncated
+  const std::uint64_t done = std::max(group.frontier, no_records_to);
+  std::erase_if(marks, [&](const SizeMark& one) { return one.size <= done || one.size > size; });
+  if (file == nullptr || size <= done || (!marks.empty() && marks.back().size == size)) return;
   if (marks.size() >= kMarksMax) {
     // The mark that is closest to its predecessor says the least.
     std::size_t closest = 1;
@@ -142,10 +207,7 @@ GroupMonitor::Group GroupMonitor::describe(const Key& key, const DirectoryGroup&
   shown.expired = group.expired();
   shown.backlog = group.waiting().size();
   const WallMs time = now();
-  WallMs oldest = time;
-  const InodeId first = group.waiting().next_after({});
-  if (const Inode* file = state_.names().inode(first))
-    oldest = std::min(oldest, std::max(group.waiting().not_before(first), master_time(file->ctime_ns / kNsPerMs)));
+  WallMs oldest = first_arrival(group);
   for (const auto& [file, due] : group.settling().all()) {
     ++(due <= time ? shown.backlog : shown.settling);
     oldest = std::min(oldest, due);

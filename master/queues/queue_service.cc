@@ -44,6 +44,11 @@ std::vector<InodeId> files_done(const DirectoryGroup& group, const bus::TakeFile
   return {files.begin(), files.end()};
 }
 
+TakeRecordsOp without_dead_letters(TakeRecordsOp op) {
+  for (bus::SettledRecords& part : op.settled) part.dead = false;
+  return op;
+}
+
 bool any_done(const std::vector<bus::SettledRecords>& settled) {
   return std::ranges::count(settled, bus::Fate::done, &bus::SettledRecords::fate) > 0;
 }
@@ -68,7 +73,8 @@ Task<bus::TakeRecords::Reply> QueueService::take(bus::TakeRecords ask, bus::Call
   const bool only_looks = ask.done.empty() && ask.settled.empty() && ask.range.from == ask.range.to;
   if (only_looks && state_.groups().find(ask.inode, ask.group) != nullptr) co_return conclude(ask);
   TakeRecordsOp op{ask.inode, ask.group, ask.member, ask.done, ask.range, 0, ask.generation, ask.settled, ask.tries};
-  const std::uint32_t digest = digest_of(op);
+  const std::uint32_t digest = digest_of(without_dead_letters(op));
+  if (!state_.has_level(kLevelOfWorkRecords)) op = without_dead_letters(std::move(op));
   const ConsumerGroup* group = state_.groups().find(ask.inode, ask.group);
   const bool is_new = group != nullptr && ask.range.from == group->frontier && ask.range.to > ask.range.from;
   if (is_new && is_beyond_size(ask.inode, ask.range.to) && !syncs_.flies(ask.inode) &&
@@ -92,6 +98,7 @@ bus::TakeRecords::Reply QueueService::conclude(const bus::TakeRecords& ask) {
   bus::TakeRecords::Reply reply = see(ask);
   monitor_.note_member(key, ask.member, lasts);
   if (!ask.done.empty() || any_done(ask.settled)) monitor_.note_progress(key);
+  if (ask.watch) monitor_.note_look(key);
   if (reply.taken) turns_.pass_on(key, ask.member);
   if (ask.watch) reply.standby = !turns_.claim(key, ask.member, executor_.now() + lasts);
   return reply;
@@ -169,6 +176,7 @@ Task<bus::WaitForTurn::Reply> QueueService::wait(bus::WaitForTurn ask, bus::Call
   if (ask.leaving) {
     monitor_.note_left(key, ask.member);
     turns_.leave(key, ask.member);
+    if (on_leaving) co_await on_leaving(key, ask.member);
     co_return bus::WaitForTurn::Reply{};
   }
   if (state_.directory_groups().find(key) == nullptr && state_.groups().find(ask.inode, ask.group) == nullptr)

@@ -36,6 +36,8 @@ class QueueService {
   void note_applied() { turns_.update(); }
   GroupMonitor& monitor() { return monitor_; }
   InputRemover& remover() { return remover_; }
+  // Called when a member announces its end. May be empty.
+  std::function<Task<>(ConsumerGroups::Key, ClientId)> on_leaving;
 
   Task<bus::TakeRecords::Reply> take(bus::TakeRecords ask, bus::Caller caller);
   Task<bus::TakeFiles::Reply> take_files(bus::TakeFiles ask, bus::Caller caller);

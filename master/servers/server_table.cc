@@ -296,12 +296,16 @@ void ServerTable::note_clock(ServerId id, std::int64_t ahead_ms) {
 }
 
 std::map<ServerId, std::int64_t> ServerTable::strange_clocks(Instant now) const {
-  std::vector<std::pair<std::int64_t, ServerId>> clocks{{0, ServerId{}}};
+  std::vector<std::pair<std::int64_t, ServerId>> clocks;
   for (const auto& [id, server] : servers_) {
     if (server.clock_ahead_ms && is_up(clocks_, server, now)) clocks.emplace_back(*server.clock_ahead_ms, id);
   }
+  // The master usually shares its clock with one of the servers, so it votes only where they have no majority.
+  const bool master_votes = clocks.size() < 3 || clocks.size() % 2 == 0;
+  if (master_votes) clocks.emplace_back(0, ServerId{});
   std::ranges::sort(clocks);
   const std::int64_t middle = clocks[(clocks.size() - 1) / 2].first;
+  if (!master_votes) clocks.emplace_back(0, ServerId{});
   std::map<ServerId, std::int64_t> strange;
   for (const auto& [ahead, id] : clocks) {
     if (std::abs(ahead - middle) > kClockMax) strange.emplace(id, ahead - middle);

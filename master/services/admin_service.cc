@@ -6,6 +6,7 @@
 #include "bus/monitoring/health_codes.h"
 #include "master/consensus/follower_service.h"
 #include "master/namespace/removal.h"
+#include "master/namespace/rules.h"
 #include "master/servers/program_versions.h"
 
 namespace gfs::master {
@@ -174,13 +175,14 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
                              [this](MasterId one) { return group_->followers().answers(one); }))
       reply.codes.emplace_back("GFS_MASTERS_AWAY");
     if (group_->followers().any_lagging()) reply.codes.emplace_back("GFS_MASTERS_LAGGING");
+    const auto is_duplicated = [this](const bus::MasterInfo& one) { return !group_->other_address_of(one.id).empty(); };
+    if (std::ranges::any_of(state_.masters(), is_duplicated)) reply.codes.emplace_back("GFS_MASTERS_DUPLICATED");
     if (voters > 1 && reply.masters_spare == 0) reply.codes.emplace_back("GFS_MASTERS_NO_SPARE");
   }
   const auto overdue = [time = state_.time_at(now())](const auto& one) { return one.second.status.overdue(time); };
   if (std::ranges::any_of(state_.cursors().all(), overdue)) reply.codes.emplace_back("GFS_MIRROR_BEHIND");
   const auto warns = [](const auto& one) { return !one.second.status.warning().empty(); };
   if (std::ranges::any_of(state_.cursors().all(), warns)) reply.codes.emplace_back("GFS_MIRROR_WARNING");
-  if (group_stalled_ && group_stalled_()) reply.codes.emplace_back("GFS_GROUP_STALLED");
   if (reply.trash_items > settings_.trash_items) reply.codes.emplace_back("GFS_TRASH_FULL");
   if (schedule_fails_ && schedule_fails_()) reply.codes.emplace_back("GFS_SNAPSHOTS_FAILING");
   const bool disk_full = reserve_.spent() || (group_ != nullptr && group_->followers().short_of_space());
@@ -229,9 +231,14 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   // Old replicas on a server that was away wait for their turn, too. Nobody deleted anything, so that is no alarm.
   if (garbage.deleted > 0) reply.codes.emplace_back("GFS_COLLECTION_REFUSED");
   if (garbage.unknown > 0) reply.codes.emplace_back("GFS_UNKNOWN_CHUNKS");
-  if (reply.up < settings_.replicas) reply.codes.emplace_back("GFS_FEW_SERVERS");
+  const std::int64_t of_root = effective_policy(names, Namespace::kRoot).replicas;
+  if (reply.up < settings_.replicas && (of_root == bus::Policy::kInherit || reply.up < of_root))
+    reply.codes.emplace_back("GFS_FEW_SERVERS");
   for (const DeletionWarning& one : deletions()) {
     if (std::ranges::count(reply.codes, one.code) == 0) reply.codes.push_back(one.code);
+  }
+  for (const std::string_view code : work_codes_ ? work_codes_() : std::vector<std::string_view>()) {
+    if (std::ranges::count(reply.codes, code) == 0) reply.codes.emplace_back(code);
   }
   const bool error = std::ranges::any_of(reply.codes, bus::is_critical);
   reply.health = error ? "ERROR" : reply.codes.empty() ? "OK" : "WARN";

@@ -60,7 +60,8 @@ class AdminService {
   void watch_directories(const DirectoryFaults& faults) { faults_ = &faults; }
   void watch_memory(const MemoryGuard& memory) { memory_ = &memory; }
   void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
-  void watch_groups(std::function<bool()> stalled) { group_stalled_ = std::move(stalled); }
+  // `codes` returns the health codes of the users' work, perhaps several times each.
+  void watch_work(std::function<std::vector<std::string_view>()> codes) { work_codes_ = std::move(codes); }
   void watch_deletions(std::function<std::vector<DeletionWarning>()> warnings) { deletions_ = std::move(warnings); }
   std::vector<DeletionWarning> deletions() const { return deletions_ ? deletions_() : std::vector<DeletionWarning>(); }
   // The number of servers that a new chunk needs.
@@ -103,7 +104,8 @@ class AdminService {
   const DiskWatch* disk_ = nullptr;
   const MemoryGuard* memory_ = nullptr;
   const RaftDriver* group_ = nullptr;
-  std::function<bool()> schedule_fails_, group_stalled_;
+  std::function<bool()> schedule_fails_;
+  std::function<std::vector<std::string_view>()> work_codes_;
   std::function<std::vector<DeletionWarning>()> deletions_;
   std::string address_;
   std::string host_;

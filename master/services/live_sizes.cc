@@ -84,9 +84,12 @@ Task<> LiveSizes::poll(ServerId server) {
 bool LiveSizes::take(ServerId server, const Poll& poll, const bus::AwaitGrowth::Length& report) {
   const std::optional<Chunk> chunk = state_.chunks().find(report.handle);
   // A snapshot has logged the length of a shared chunk. Packs and uploads are announced when they are stored.
-  if (!chunk || chunk->shared() || state_.names().inode(chunk->inode) == nullptr ||
-      state_.names().nameless_path(chunk->inode))
-    return true;
+  const Inode* file = chunk && !chunk->shared() ? state_.names().inode(chunk->inode) : nullptr;
+  if (!chunk || file == nullptr) return true;
+  if (on_growth && report.committed && report.length > 0 &&
+      (chunk->index * state_.chunk_size()) + report.length > file->size)
+    on_growth(chunk->inode);
+  if (state_.names().nameless_path(chunk->inode)) return true;
   if (poll.truncated.contains(chunk->inode) || layout_.truncation.cuts(chunk->inode)) {
     PROBE("a live size met a truncation");
     return false;

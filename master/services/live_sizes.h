@@ -11,6 +11,7 @@
 // Owned by Leadership; lives on its loop.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <vector>
@@ -32,6 +33,9 @@ class LiveSizes {
   Task<> run();
   // These events were just logged.
   void note(const std::vector<bus::Event>& events);
+
+  // Called while sizes are wanted, for each report that a file or an upload is longer than the log says. May be empty.
+  std::function<void(InodeId)> on_growth;
 
  private:
   struct Poll {

@@ -77,6 +77,10 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
     reply.bytes = inode.size - reply.begin;
   } else {
     if (const Policy* own = names.policies().find(id)) reply.own = *own;
+    if (const auto source = state_.work().sources().find(id); source != state_.work().sources().end()) {
+      reply.expect_ms = source->second.every;
+      reply.silent_ms = journal_.now() - source->second.written;
+    }
     const Usage below = names.usage(id);
     reply.files = below.files;
     reply.directories = below.directories;
@@ -87,6 +91,7 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
   otherwise(reply.effective.minimum_for_writing, three ? defaults_.minimum_for_writing : 1);
   otherwise(reply.effective.ack, static_cast<std::int64_t>(bus::AckMode::all));
   otherwise(reply.effective.trash_ms, defaults_.trash);
+  if (defaults_.trash == 0) reply.effective.trash_ms = 0;  // no directory can turn the trash on
   co_return reply;
 }
 

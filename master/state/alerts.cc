@@ -9,9 +9,11 @@ WallMs Alerts::muted(std::string_view code, WallMs now) const {
   return found == entries_.end() ? 0 : std::max<WallMs>(found->second.muted_until - now, 0);
 }
 
-Result<> Alerts::note(const NoteAlertOp& op, WallMs now) {
-  if (op.code.size() > kCodeMax || (entries_.size() == kCodesMax && !entries_.contains(op.code)))
-    return fail(Code::too_large, "alerts are kept for {} health codes of {} bytes", kCodesMax, kCodeMax);
+Result<> Alerts::note(const NoteAlertOp& op, WallMs now, Limits limits) {
+  const std::size_t codes_max = limits == Limits::wide ? kWideCodesMax : kCodesMax;
+  const std::size_t code_max = limits == Limits::wide ? kWideCodeMax : kCodeMax;
+  if (op.code.size() > code_max || (entries_.size() >= codes_max && !entries_.contains(op.code)))
+    return fail(Code::too_large, "alerts are kept for {} health codes of {} bytes", codes_max, code_max);
   Entry& entry = entries_[op.code];
   if (op.told >= 0) entry.told = op.told;
   if (op.muted_until >= 0) entry.muted_until = op.muted_until;
@@ -37,7 +39,7 @@ Result<> Alerts::load(std::string_view piece) {
     op.code = reader.text();
     op.told = static_cast<WallMs>(reader.number<std::uint64_t>());
     op.muted_until = static_cast<WallMs>(reader.number<std::uint64_t>());
-    if (reader.failed() || !note(op, 0)) return fail(Code::malformed, "the alerts are damaged");
+    if (reader.failed() || !note(op, 0, Limits::wide)) return fail(Code::malformed, "the alerts are damaged");
   }
   return {};
 }

@@ -15,6 +15,9 @@ namespace gfs::master {
 class Alerts {
  public:
   static constexpr std::size_t kCodesMax = 256, kCodeMax = 64;
+  // From log level 9 on, there is room for the names of directories, groups and cursors.
+  static constexpr std::size_t kWideCodesMax = 8192, kWideCodeMax = 640;
+  enum class Limits : std::uint8_t { released, wide };
 
   // Both times are on the master's clock, and 0 means unset.
   struct Entry {
@@ -26,7 +29,7 @@ class Alerts {
   WallMs muted(std::string_view code, WallMs now) const;
 
   // Applies the op, and drops the code's mute if it has expired. May fail with too_large.
-  Result<> note(const NoteAlertOp& op, WallMs now);
+  Result<> note(const NoteAlertOp& op, WallMs now, Limits limits = Limits::released);
 
   std::string freeze() const;
   // Loads the result of freeze(). May fail with malformed.

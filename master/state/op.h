@@ -28,6 +28,7 @@
 #include "master/state/ops/snapshot_ops.h"
 #include "master/state/ops/trash_ops.h"
 #include "master/versions/state/version_ops.h"
+#include "master/work/state/work_ops.h"
 
 namespace gfs::master {
 
@@ -44,19 +45,18 @@ struct OpHeader {
 };
 
 // The position in the variant is the kind byte in the log: append, never reorder.
-using OpBody =
-    std::variant<CreateFileOp, MakeDirectoryOp, RenameOp, RemoveOp, SetSizeOp, AllocateChunkOp, ReconfigureOp,
-                 ActivateOp, AddServerOp, SealChunkOp, SetPolicyOp, TruncateOp, CloseClientOp, MarkAppendOp, RestoreOp,
-                 ExpireOp, PurgeOp, SetDirectoryPolicyOp, SetReplicasOp, BeginEpochOp, RestoreChunkOp, SnapshotOp,
-                 RemoveSnapshotOp, ReserveHandleOp, ReplaceChunkOp, OwnChunkOp, MarkServerOp, ForgetServerOp,
-                 SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp, TakeRecordsOp, RemoveGroupOp, NoteDisksOp,
-                 BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp, FinishPackOp, SetRetentionOp,
-                 TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp, MovePackedOp,
-                 SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
-                 OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp,
-                 TakeFilesOp, AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp,
-                 RemoveFileOp, LockSnapshotsOp, SettleRestoreOp, AdvanceAppendsOp, ClaimFileOp, LapseClaimsOp,
-                 KeepReadFilesOp, RetryFilesOp, RemoveProcessedOp, SetSharedGoalsOp, DoubtFileOp, NoteCutOp>;
+using OpBody = std::variant<
+    CreateFileOp, MakeDirectoryOp, RenameOp, RemoveOp, SetSizeOp, AllocateChunkOp, ReconfigureOp, ActivateOp,
+    AddServerOp, SealChunkOp, SetPolicyOp, TruncateOp, CloseClientOp, MarkAppendOp, RestoreOp, ExpireOp, PurgeOp,
+    SetDirectoryPolicyOp, SetReplicasOp, BeginEpochOp, RestoreChunkOp, SnapshotOp, RemoveSnapshotOp, ReserveHandleOp,
+    ReplaceChunkOp, OwnChunkOp, MarkServerOp, ForgetServerOp, SetRepairOp, SetCursorOp, RemoveCursorOp, NoteServerOp,
+    TakeRecordsOp, RemoveGroupOp, NoteDisksOp, BeginFileOp, FinishFileOp, DropFileOp, MakeLinkOp, SetAttributesOp,
+    FinishPackOp, SetRetentionOp, TrimHeadOp, SetMastersOp, ChangeKeysOp, ChangeLimitedKeysOp, SetLevelOp, NoteAlertOp,
+    MovePackedOp, SetPackGoalOp, HoldPacksOp, BeginCopyOp, ContinueCopyOp, FinishCopyOp, SetScheduleOp, StoreFileOp,
+    OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp, TakeFilesOp,
+    AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp, RemoveFileOp, LockSnapshotsOp,
+    SettleRestoreOp, AdvanceAppendsOp, ClaimFileOp, LapseClaimsOp, KeepReadFilesOp, RetryFilesOp, RemoveProcessedOp,
+    SetSharedGoalsOp, DoubtFileOp, NoteCutOp, SetExpectedOp, NoteWorkOp>;
 
 struct Op {
   OpHeader header;

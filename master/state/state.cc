@@ -239,7 +239,8 @@ std::string MasterState::dump() const {
     text += fmt::format("restored {:016x}\n", hash64(point.data(), point.size()));
   return text + tables_.keys.dump() + tables_.directives.dump() + tables_.cursors.dump() + tables_.groups.dump() +
          tables_.alerts.dump() + tables_.pack_holds.dump() + tables_.schedules.dump() + tables_.mounts.dump() +
-         tables_.directory_groups.dump() + tables_.expiry.dump() + tables_.claims.dump() + tables_.cuts.dump();
+         tables_.directory_groups.dump() + tables_.expiry.dump() + tables_.claims.dump() + tables_.cuts.dump() +
+         tables_.work.dump();
 }
 
 }  // namespace gfs::master

@@ -75,6 +75,7 @@ class MasterState {
   const WriteClaims& claims() const { return tables_.claims; }
   const Undeletes& undeletes() const { return tables_.undeletes; }
   const UnfinishedCuts& cuts() const { return tables_.cuts; }
+  const WorkRecords& work() const { return tables_.work; }
   // The order of a file that is written at this time of the master.
   WallMs order_at(WallMs time) const { return time + tables_.order_lead; }
   // Positions of event consumers.
@@ -131,6 +132,10 @@ class MasterState {
   // part of the state.
   using Attached = std::function<void(InodeId directory, InodeId inode)>;
   void on_attach(Attached attached) { attached_ = std::move(attached); }
+  // The same for each change that a quota refuses, also before it reaches the log.
+  void on_quota_refusal(DirectoryPolicies::Refused refused) {
+    tables_.names.policies().on_refusal = std::move(refused);
+  }
 
   // not_found, is_a_directory; invalid_argument for a link or a special file.
   Result<> check_file(InodeId inode) const;

@@ -28,6 +28,7 @@
 #include "master/state/snapshot_schedules.h"
 #include "master/state/unfinished_cuts.h"
 #include "master/versions/state/write_claims.h"
+#include "master/work/state/work_records.h"
 
 namespace gfs::master {
 
@@ -65,6 +66,7 @@ struct StateTables {
   WriteClaims claims;
   Undeletes undeletes;
   UnfinishedCuts cuts;
+  WorkRecords work;
   WallMs order_lead = 0;              // of the order clock over the master's time (write_order.h)
   std::uint64_t confirmed_epoch = 1;  // by ConfirmEpochOp
 };

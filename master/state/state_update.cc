@@ -73,7 +73,10 @@ void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwrit
   const std::uint64_t before = names.inode(file)->size;
   names.resize(file, size);
   note_written(file);
-  if (names.is_unfinished(file)) return;
+  if (names.is_unfinished(file)) {
+    if (size > before && !tables.work.sources().empty()) note_source_active(source_directory(names, file));
+    return;
+  }
   if (overwritten || size != before) drop_description(file);
   if (overwritten || size != before) note_content(file, overwritten && !extends ? Content::rewritten : Content::grown);
   if (overwritten) events.changed(file, "changed");
@@ -128,6 +131,16 @@ void StateUpdate::note_written(InodeId inode) {
   changed->written = std::clamp<WallMs>(now, 1, MasterState::kShownMax);
   if (tables.level >= kLevelOfDeletionRules) changed->order = state.order_at(now);
   if (mount != 0 && changed->incomplete) changed->writer = Inode::writer_of(mount);
+  if (tables.work.sources().empty()) return;
+  for (const InodeId name : names.names_of(inode)) note_source_active(names.inode(name)->parent);
+}
+
+void StateUpdate::note_source_active(InodeId directory, InodeId from) {
+  if (tables.work.sources().empty()) return;
+  for (InodeId at = directory; at.value != 0; at = names.inode(at)->parent) {
+    if (tables.work.sources().contains(at) && (from.value == 0 || !names.is_within(from, at)))
+      tables.work.note_written(at, now);
+  }
 }
 
 void StateUpdate::begin_writing(InodeId file) {
@@ -227,6 +240,7 @@ void StateUpdate::after_graft(InodeId name) {
   } else {
     note_written(names.resolve(name));
   }
+  note_source_active(names.inode(name)->parent);
   arrivals().note_added(name);
 }
 
@@ -234,6 +248,7 @@ void StateUpdate::after_rename(const NamePlace& from, const NamePlace& to, Inode
   const InodeId inode = names.resolve(name);
   events.renamed(from, to, inode);
   carry_age(inode, from.parent);
+  note_source_active(to.parent, from.parent);
   // No writer ever closes a log. It is complete when it is rotated, or moved into a queue with its directory.
   for (const InodeId log : arrivals().note_moved(name, from)) publish_file(log);
   if (names.inode(inode)->appends) publish_file(inode);
@@ -261,6 +276,7 @@ void StateUpdate::before_remove(const NamePlace& at, InodeId name, bool replaced
 void StateUpdate::after_erase_directory(InodeId id) {
   tables.directory_groups.remove_all(id);
   tables.expiry.erase(id);
+  tables.work.expect(id, {});
 }
 
 InodeId StateUpdate::policy_directory(std::string_view path) const {

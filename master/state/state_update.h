@@ -69,6 +69,8 @@ class StateUpdate : private NamespaceObserver {
   void apply_attributes(InodeId inode, const bus::Attributes& attributes);
   // The content of the file has changed, which restarts its age and makes it the newest.
   void note_written(InodeId inode);
+  // Something has been written or has arrived in the directory. A move from `from` is no news for its ancestors.
+  void note_source_active(InodeId directory, InodeId from = {});
   // A writer has begun to change the file, and will call complete_file() when it closes it.
   void begin_writing(InodeId file);
   void complete_file(InodeId file);

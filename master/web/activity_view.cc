@@ -149,10 +149,13 @@ ActivityJson cursor_lists(const bus::ListCursors::Reply& all, bool reads, WallMs
       add_mirror_row(mirrors, one, named, reads, now);
       continue;
     }
-    cursors.add(one.lapsed || one.behind_ms > one.due_ms, [&]() -> ActivityJson {
+    cursors.add(one.lapsed || one.behind_ms > one.due_ms || one.failing || one.overdue, [&]() -> ActivityJson {
       return {{"name", text_if(named, one.name)},
               {"path", text_if(reads, one.path)},
               {"lag", all.last.index - std::min(all.last.index, one.at.index)},
+              {"waiting", one.waiting},
+              {"oldest_ms", one.oldest_ms},
+              {"failing", one.failing},
               {"moved_ms", one.moved_ms},
               {"lapsed", one.lapsed}};
     });
@@ -164,7 +167,7 @@ ActivityJson cursor_lists(const bus::ListCursors::Reply& all, bool reads, WallMs
 
 Task<std::string> activity_view(ActivitySources sources, bus::Rates::Keys keys, bus::Caller viewer, WallMs now) {
   const bool reads = viewer.role != bus::kMetrics;
-  ActivityJson json = cursor_lists(co_await sources.events.list_cursors({}, viewer), reads, now);
+  ActivityJson json = cursor_lists(co_await sources.events.list_cursors({.with_lags = true}, viewer), reads, now);
   if (viewer.sender->path.empty()) {
     json["mounts"] = (co_await mount_rows(sources, reads)).json();
     json["gateways"] = gateway_rows(sources.gateways, reads).json();

@@ -23,6 +23,7 @@
 #include "bus/messages/client/snapshot.h"
 #include "bus/messages/client/trash.h"
 #include "bus/messages/client/tree.h"
+#include "bus/messages/client/work.h"
 #include "bus/messages/cluster/chunk_growth.h"
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "bus/messages/cluster/chunkserver_master.h"
@@ -801,6 +802,20 @@ void each_example_message(Visit&& visit) {
   visit("events.read_live.reply", ReadEvents::Reply{position, {1, 12, 0}, {1, 950, 0}, 4, 0, {}, live, 1});
   visit("server.await_growth", AwaitGrowth{7, {handle}, 2000});
   visit("server.await_growth.reply", AwaitGrowth::Reply{8, {{handle, version, 5000, true}}});
+  visit("master.set_expected", SetExpected{"/a", 600000});
+  visit("group.report", ReportWorker{InodeId{7}, "g", request.client, 900000});
+  visit("cursor.report",
+        ReportWatcher{"w", {"file."}, {.match = {"*.jpg"}}, 900000, ReportWatcher::Deliveries::failing, 2});
+  visit("cursor.report.reply", ReportWatcher::Reply{true});
+  visit("cursor.list.lags", ListCursors{.with_lags = true});
+  visit("cursor.list.lags.reply",
+        ListCursors::Reply{
+            {{.name = "w", .at = position, .waiting = 3, .oldest_ms = 70000, .watch_due_ms = 60000, .overdue = true}}});
+  visit("master.report_gateway.stopping", ReportGateway{"pi1:7590", "/a", 100, 3, 1, 70000, 5000, "0.7.0", true});
+  visit("master.mute_alert.acknowledge", MuteAlert{"GFS_DEAD_LETTERS", 0, true});
+  visit("master.diagnose.work.reply",
+        Diagnose::Reply{"s", "a", {{"GFS_SOURCE_SILENT", "", "t", "/a"}}, "", {"the mount m"}});
+  visit("mount.wait.version", MountWait{.mount = 7, .term = 1, .wait_ms = 0, .version = "0.7.0"});
 }
 
 }  // namespace gfs::bus

@@ -33,6 +33,7 @@ set_property(TEST e2e_snapshot_busy_tree APPEND PROPERTY ENVIRONMENT "GFS_E2E_FI
 
 gfs_e2e(congestion congestion)
 gfs_e2e(live_events live_events)
+gfs_e2e(work work)
 gfs_e2e(damaged_files damaged_files)
 gfs_e2e(network_machines network Boards.test_a_cluster_on_six_machines
         Boards.test_a_board_with_a_new_address_is_found)

@@ -176,7 +176,18 @@ class RandomOps {
     return op;
   }
 
+  OpBody work() {
+    if (random_.chance(0.5)) return SetExpectedOp{path(), static_cast<WallMs>(random_.below(3) * 1000)};
+    const WorkSubject subject{static_cast<WorkSubject::Type>(random_.below(6)), InodeId{random_.below(5)}, "g"};
+    const WorkAlarm alarm{static_cast<WorkAlarm::Kind>(random_.below(10)), subject};
+    if (random_.chance(0.3)) return NoteWorkOp{.cleared = {alarm}, .forgotten = {subject}};
+    const ServiceChange change{subject, true, static_cast<WorkService::Presence>(random_.below(4)), time_,
+                               static_cast<WallMs>(random_.below(3) * 1000) - 1};
+    return NoteWorkOp{.services = {change}, .raised = {{alarm, 7}}, .dead_letters = {{alarm, 1}}};
+  }
+
   OpBody expiring(const MasterState& state) {
+    if (state.level() >= kLevelOfWorkRecords && random_.chance(0.1)) return work();
     if (state.level() >= kLevelOfNotedCuts && random_.chance(0.05)) {
       const InodeId file{random_.below(40)};
       return NoteCutOp{file, random_.below(1000), ChunkHandle{random_.below(3)}, request(), 7};

@@ -33,13 +33,13 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # Folders that are joined by "|" form one part.
 PARTS = {
     "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
-    "|consensus/state|deletion/state|expiry/state|packs/state|objects/state|backup/state|versions/state"
+    "|consensus/state|deletion/state|expiry/state|packs/state|objects/state|backup/state|versions/state|work/state"
     " < journal < events servers < keys checkpoint < layout < overload versions repair recovery < backup space"
     " < consensus"
-    " < deletion < expiry packs < objects queues < services < health mounts < alerts shadow < web"
+    " < deletion < expiry packs < objects queues < services < work < health mounts < alerts shadow < web"
     " < .|backup/continuous",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
-    "client_cli/client": "settings.h file.h appends.h escape.h < cluster < io < append < events < .|whole"
+    "client_cli/client": "settings.h file.h appends.h < cluster < io < append < events < .|whole"
     " < objects operations transfer < mirror",
     "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < . < fuse",
     "client_cli/s3": "protocol < gateway.h data/buffers.h < call.h < data < forms handlers|multipart < . < server",
@@ -63,6 +63,7 @@ PURE = (
     "master/queues/state",
     "master/state",
     "master/versions/state",
+    "master/work/state",
     "chunkserver/format",
 )
 IMPURE = ("bus/endpoint.h", "base/disk/", "base/runtime/")

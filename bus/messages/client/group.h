@@ -29,7 +29,7 @@ struct SettledRecords {
   Fate fate = Fate::done;
   std::uint32_t tries = 0;    // with `again`: how many times somebody began to process them, as far as is known
   std::uint64_t wait_ms = 0;  // with `again`: nobody gets them before this time is over; at most a day
-  bool dead = false;          // with `done`, for files: the job has failed, and is a dead letter
+  bool dead = false;          // with `done`: the job has failed, and is a dead letter
   std::size_t unused_fields() const { return dead ? 0 : 1; }
   GFS_FIELDS(range, fate, tries, wait_ms, dead);
 };

@@ -308,7 +308,9 @@ struct MountWait {
   std::vector<InodeId> returning;  // recalled tokens that the mount is working on; they do not end the wait
   MountCounters counters;
   std::uint32_t wait_ms = 0;  // at most 30 s; a session with locks needs shorter waits to keep its lease
-  GFS_FIELDS(mount, term, returning, counters, wait_ms);
+  std::string version = {};   // of the mount, from 0.7.0 on
+  std::size_t unused_fields() const { return version.empty() ? 1 : 0; }
+  GFS_FIELDS(mount, term, returning, counters, wait_ms, version);
 };
 
 // Waits until no other session stands in the way of a lock. It recalls tokens, and takes the locks from sessions whose
@@ -331,6 +333,9 @@ struct MountAwaitLock {
   GFS_FIELDS(mount, inode, lock, blocking, wait_ms);
 };
 
+// Stands for the version of a mount or a gateway that does not report it.
+inline constexpr std::string_view kUnreportedVersion = "<0.7.0";
+
 // Asks for the sessions, by id.
 struct ListMounts {
   static constexpr std::string_view kind = "mount.sessions";
@@ -341,7 +346,9 @@ struct ListMounts {
     std::int64_t silent_ms = 0;  // since its last request, or since this master began to lead
     std::uint64_t locked_files = 0;
     MountCounters counters;
-    GFS_FIELDS(mount, host, mountpoint, path, key, silent_ms, locked_files, counters);
+    std::string version = {};  // kUnreportedVersion for an older mount; empty: it has not polled this leader yet
+    std::size_t unused_fields() const { return version.empty() ? 1 : 0; }
+    GFS_FIELDS(mount, host, mountpoint, path, key, silent_ms, locked_files, counters, version);
   };
   struct Reply {
     std::vector<Mount> mounts;

@@ -126,7 +126,10 @@ struct ReportGateway {
   std::string root;
   std::uint64_t requests = 0, client_errors = 0, server_errors = 0;
   std::uint64_t bytes_received = 0, bytes_sent = 0;
-  GFS_FIELDS(address, root, requests, client_errors, server_errors, bytes_received, bytes_sent);
+  std::string version = {};  // from 0.7.0 on. Such a gateway sets `stopping` in its last report
+  bool stopping = false;
+  std::size_t unused_fields() const { return version.empty() ? 2 : 0; }
+  GFS_FIELDS(address, root, requests, client_errors, server_errors, bytes_received, bytes_sent, version, stopping);
 };
 
 }  // namespace gfs::bus

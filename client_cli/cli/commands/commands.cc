@@ -190,6 +190,7 @@ const std::vector<const Command*>& commands() {
                                                &kBenchAppend,
                                                &kBenchMeta,
                                                &kTop,
+                                               &kHealthAck,
                                                &kHealthMute,
                                                &kHealthUnmute,
                                                &kHealthTest,

@@ -21,7 +21,7 @@ extern const Command kServerReplace, kServerForget, kMasterLs, kMasterAdd, kMast
 extern const Command kMachineInvite, kMachineLs, kMachineRemove, kMachineReplace;
 extern const Command kUpgradeFinalize;
 extern const Command kMounts, kMountsEvict;
-extern const Command kTop, kHealthMute, kHealthUnmute, kHealthTest, kLogLevel, kSupport;
+extern const Command kTop, kHealthAck, kHealthMute, kHealthUnmute, kHealthTest, kLogLevel, kSupport;
 extern const Command kScrubStatus, kScrubStart, kScrubPause, kScrubResume;
 extern const Command kGossip, kChunkLs, kChunkInfo, kChunkVerify, kLeaseLs, kLeaseRevoke;
 extern const Command kBackup, kRestore, kOrphanLs, kOrphanGet, kOrphanRm;

@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/escape.h"
 #include "base/result.h"
-#include "client_cli/client/escape.h"
 
 namespace gfs::cli {
 

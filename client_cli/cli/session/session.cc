@@ -276,8 +276,7 @@ std::unique_ptr<ProgressSink> Session::begin_progress(const std::string& label) 
 }
 
 void Session::warn(std::string_view text) {
-  std::string line = out_.errors_to_terminal() ? escape_for_terminal(text) : std::string(text);
-  out_.error(out_.colored_error(Output::Color::warning, "warning: " + hide_secrets(line)));
+  out_.error(out_.colored_error(Output::Color::warning, "warning: " + hide_secrets(escape_for_terminal(text))));
 }
 
 }  // namespace gfs::cli

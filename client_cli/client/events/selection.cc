@@ -4,8 +4,8 @@
 #include <iterator>
 #include <vector>
 
+#include "base/escape.h"
 #include "bus/messages/event_kinds.h"
-#include "client_cli/client/escape.h"
 
 namespace gfs::client {
 

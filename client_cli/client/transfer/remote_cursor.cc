@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "client_cli/client/escape.h"
+#include "base/escape.h"
 #include "client_cli/client/transfer/host.h"
 #include "client_cli/client/transfer/local/local_attributes.h"
 #include "client_cli/client/transfer/paths.h"

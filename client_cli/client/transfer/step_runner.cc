@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "client_cli/client/escape.h"
+#include "base/escape.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/transfer/target/descriptions.h"
 

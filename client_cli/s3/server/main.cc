@@ -25,7 +25,7 @@ namespace gfs::s3 {
 namespace {
 
 constexpr unsigned kHashThreads = 2;
-constexpr Duration kIdleTime = 10s, kStopWait = 5s;
+constexpr Duration kIdleTime = 10s, kStopWait = 5s, kStopReportWait = 2s;
 
 // The file may be created after the gateway has started.
 class SecretFile {
@@ -52,6 +52,7 @@ Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Obje
   for (bool has_root = false;; co_await executor.sleep(std::chrono::milliseconds(bus::ReportGateway::kEveryMs))) {
     bus::ReportGateway report = gateway.report();
     report.address = address;
+    report.version = GFS_VERSION;
     if (!has_root) {
       // With a reader's key, this is left to `s3 key add`. A snapshot cannot be marked.
       const Result<> prepared = co_await objects.prepare_root(report.root).outcome();
@@ -61,6 +62,16 @@ Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Obje
     reported = co_await objects.report(std::move(report)).outcome();
     if (!reported) log::write_limited(log::Level::warn, "s3_report_failed", {{"why", reported.error().text()}});
   }
+}
+
+// Without this report, health would say that the gateway has died.
+Task<> report_stop(Executor& executor, const Gateway& gateway, client::Objects objects, std::string address) {
+  bus::ReportGateway report = gateway.report();
+  report.address = std::move(address);
+  report.version = GFS_VERSION;
+  report.stopping = true;
+  co_await with_deadline(executor, executor.now() + kStopReportWait, "report the stop",
+                         objects.report(std::move(report)));
 }
 
 Task<> shrink_when_idle(Executor& executor, const Gateway& gateway, const Listener& listener, ClientPool& clients) {
@@ -141,12 +152,14 @@ Result<> serve(Options options) {
     reporter.follow(serving);
     notify_service_manager("READY=1");
     TaskGroup chores;
-    chores.spawn(report_regularly(loop, gateway, client::Objects(*clients.own()),
-                                  fmt::format("{}:{}", own_host_name(), *bound), reported));
+    const std::string address = fmt::format("{}:{}", own_host_name(), *bound);
+    chores.spawn(report_regularly(loop, gateway, client::Objects(*clients.own()), address, reported));
     chores.spawn(shrink_when_idle(loop, gateway, listener, clients));
     loop.run();
     reporter.stop();
     (void)loop.run(finish_requests(loop, listener));
+    chores.cancel();
+    (void)loop.run(report_stop(loop, gateway, client::Objects(*clients.own()), address));
   }
   (*hashers)->stop();
   return bound ? Result<>() : fail(bound.error());

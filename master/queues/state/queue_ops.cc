@@ -10,6 +10,21 @@ namespace {
 
 GroupRules wanted_rules(const TakeFilesOp& op) { return op.has_rules ? op.rules : rules_of_pattern(op.match); }
 
+// Only parts that the member still has are counted, so a repeated report counts nothing.
+std::uint64_t count_dead_records(const MasterState& state, const TakeRecordsOp& op) {
+  const ConsumerGroup* group = state.groups().find(op.inode, op.group);
+  return std::ranges::count_if(op.settled, [&](const bus::SettledRecords& part) {
+    return part.dead && group != nullptr && std::ranges::any_of(group->taken, [&](const TakenRange& one) {
+             return one.member == op.member && one.range.from < part.range.to && part.range.from < one.range.to;
+           });
+  });
+}
+
+void note_dead_letters(StateUpdate& update, InodeId inode, const std::string& group, std::uint64_t count) {
+  if (count > 0 && update.tables.level >= kLevelOfWorkRecords)
+    update.tables.work.count_dead_letters(WorkSubject::group(inode, group), count);
+}
+
 }  // namespace
 
 std::uint32_t needed_level(const TakeRecordsOp& op) {
@@ -27,6 +42,7 @@ Decision apply_op(StateUpdate& update, const TakeRecordsOp& op) {
   if (!possible) return refusal(std::move(possible).error());
   const auto limits =
       update.state.level() >= kLevelOfFileJobs ? ConsumerGroups::Limits::wide : ConsumerGroups::Limits::released;
+  note_dead_letters(update, op.inode, op.group, count_dead_records(update.state, op));
   update.tables.groups.settle(op.inode, op.group, op.member, op.done);
   update.tables.groups.settle(op.inode, op.group, {op.settled, op.member, op.until}, update.now, limits);
   Result<> taken;
@@ -76,7 +92,10 @@ Decision apply_op(StateUpdate& update, const TakeFilesOp& op) {
   if (op.remove) group->members().remove = true;
   if (!op.has_rules && update.tables.level >= kLevelOfVersions) group->members().older = true;
   const std::function path_of = [&](InodeId file) { return covered_path(update.names, op.inode, *group, file); };
+  const std::uint64_t dead_before = group->marked(DirectoryGroup::Mark::dead).size();
   group->settle({op.settled, op.member, op.until}, update.now, op.remove ? path_of : nullptr);
+  if (const std::uint64_t dead = group->marked(DirectoryGroup::Mark::dead).size(); dead > dead_before)
+    note_dead_letters(update, op.inode, op.group, dead - dead_before);
   const auto by_ctime = [&](InodeId file) {
     const Inode* inode = update.names.inode(file);
     const std::int64_t ctime_ns = inode != nullptr && !MUTANT("file_versions_share_id") ? inode->ctime_ns : 0;
@@ -120,6 +139,7 @@ Decision apply_op(StateUpdate& update, const RemoveGroupOp& op) {
   if (!there) return refusal(std::move(there).error());
   update.tables.groups.remove(op.inode, op.group);
   update.tables.directory_groups.remove({op.inode, op.group});
+  update.tables.work.forget(WorkSubject::group(op.inode, op.group));
   return {};
 }
 

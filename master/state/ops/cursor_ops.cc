@@ -51,6 +51,7 @@ Decision apply_op(StateUpdate& update, const RemoveCursorOp& op) {
   Result<> there = precheck(update.state, op);
   if (!there) return refusal(std::move(there).error());
   update.tables.cursors.remove(op.name);
+  update.tables.work.forget(WorkSubject::cursor(op.name));
   return {};
 }
 

@@ -218,6 +218,7 @@ void Cluster::run_master(int number) {
     life.keys->configure(settings);
   }
   settings.log_reserve = plan_.log_reserve;
+  settings.send_alert = send_alert;
   if (!plan_.default_settings) apply_plan(plan_, settings);
   if (number == 0) settings.adopt_epoch = std::exchange(adopt_epoch, std::nullopt);
   settings.on_server_state = on_server_state;

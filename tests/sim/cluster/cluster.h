@@ -20,6 +20,7 @@
 #include "base/runtime/task_group.h"
 #include "bus/sim_bus.h"
 #include "chunkserver/chunkserver.h"
+#include "master/alerts/alert_queue.h"
 #include "master/master.h"
 #include "tests/sim/cluster/clocks.h"
 #include "tests/sim/cluster/master_log.h"
@@ -110,6 +111,8 @@ class Cluster {
   // The number of registered chunkservers.
   int registered() const;
 
+  // For the masters that start from now on.
+  master::SendAlert send_alert;
   // See master::Settings::on_server_state.
   std::function<void(ServerId, std::string_view state, unsigned rounds)> on_server_state;
   // A master leads its group in this term. `machine`: with another disk it is another one.

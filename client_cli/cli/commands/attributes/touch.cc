@@ -36,7 +36,7 @@ Result<bus::Attributes> time_to_set(Session& session, const Arguments& arguments
     attributes.mtime_ms = now_ms();
     return attributes;
   }
-  Result<std::int64_t> seconds = parse_time("date", arguments.value("date"));
+  Result<std::int64_t> seconds = parse_time(session, "date", arguments.value("date"));
   if (!seconds) return fail(std::move(seconds));
   attributes.mtime_ms = *seconds * 1000;
   return attributes;

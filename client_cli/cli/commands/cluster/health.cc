@@ -28,8 +28,10 @@ Json health_json(const Status& status, const Diagnosis& diagnosis, const Mutes& 
     if (!machine.empty()) muted_machines.push_back({{"machine", machine}, {"code", code}, {"muted_ms", one.left_ms}});
   }
   for (const std::string& one : status.codes) codes.push_back({{"code", one}, {"meaning", bus::meaning_of(one)}});
-  for (const bus::Diagnose::Finding& one : diagnosis.findings)
+  for (const bus::Diagnose::Finding& one : diagnosis.findings) {
     findings.push_back({{"code", one.code}, {"machine", one.machine}, {"text", one.text}});
+    if (!one.subject.empty()) findings.back()["subject"] = one.subject;
+  }
   return {{"health", status.health},
           {"codes", codes},
           {"muted", muted},
@@ -61,10 +63,10 @@ void print_health_for_pipe(Output& out, const Status& status, const Diagnosis& d
     if (detail && !bus::meaning_of(code).empty()) out.line(fmt::format("  {}", bus::meaning_of(code)));
   }
   if (status.health == "OK" || diagnosis.summary.empty()) return;
-  out.line(diagnosis.summary);
+  out.line(escape_for_terminal(diagnosis.summary));  // an older master does not escape names
   if (!detail) return;
-  for (const bus::Diagnose::Finding& one : diagnosis.findings) out.line("  " + one.text);
-  if (!diagnosis.advice.empty()) out.line("  " + diagnosis.advice);
+  for (const bus::Diagnose::Finding& one : diagnosis.findings) out.line("  " + escape_for_terminal(one.text));
+  if (!diagnosis.advice.empty()) out.line("  " + escape_for_terminal(diagnosis.advice));
 }
 
 using Risk = client::FilesAtRisk::Risk;
@@ -105,7 +107,7 @@ void print_first_files(Output& out, std::string_view health, const Words& paths)
 Result<int> run_health(Session& session, const Arguments& arguments) {
   const bool detail = arguments.count() > 0;
   if (detail && arguments[0] != "detail")
-    return fail(Code::invalid_argument, "health {}: there is detail, mute, unmute and test",
+    return fail(Code::invalid_argument, "health {}: there is detail, ack, mute, unmute and test",
                 escape_for_terminal(arguments[0]));
   Result<Status> status = session.run<Status>([](Filesystem& filesystem) { return filesystem.status(); });
   if (!status) return fail(std::move(status));

@@ -25,6 +25,7 @@ Json mount_json(const Mount& mount) {
           {"path", mount.path},
           {"key", mount.key},
           {"state", state_of(mount)},
+          {"version", mount.version},
           {"last_seen_ms", mount.silent_ms},
           {"locked_files", mount.locked_files},
           {"open_files", counters.open_files},
@@ -41,7 +42,7 @@ Result<int> list_mounts(Session& session, const Arguments&) {
   auto ask = [](Filesystem& filesystem) { return filesystem.mounts(); };
   Result<std::vector<Mount>> mounts = session.run<std::vector<Mount>>(ask);
   if (!mounts) return fail(std::move(mounts));
-  Table table({"ID", "HOST", "MOUNTPOINT", "PATH", "STATE", ">SEEN", ">OPEN", ">LOCKED", ">ERRORS"});
+  Table table({"ID", "HOST", "MOUNTPOINT", "PATH", "STATE", ">SEEN", ">OPEN", ">LOCKED", ">ERRORS", "VERSION"});
   for (const Mount& mount : *mounts) {
     if (out.json()) {
       out.object(mount_json(mount));
@@ -50,10 +51,18 @@ Result<int> list_mounts(Session& session, const Arguments&) {
     const std::string state(state_of(mount));
     const std::string seen = out.to_terminal() ? format_duration(std::chrono::seconds(mount.silent_ms / 1000)) + " ago"
                                                : std::to_string(mount.silent_ms);
-    table.add({id_text(mount.mount), out.name(mount.host), out.name(mount.mountpoint), out.name(mount.path),
-               out.colored(state == "up" ? Output::Color::good : Output::Color::warning, state), seen,
-               std::to_string(mount.counters.open_files), std::to_string(mount.locked_files),
-               std::to_string(mount.counters.errors)});
+    std::vector<std::string> row{id_text(mount.mount),
+                                 out.name(mount.host),
+                                 out.name(mount.mountpoint),
+                                 out.name(mount.path),
+                                 out.colored(state == "up" ? Output::Color::good : Output::Color::warning, state),
+                                 seen,
+                                 std::to_string(mount.counters.open_files),
+                                 std::to_string(mount.locked_files),
+                                 std::to_string(mount.counters.errors)};
+    // Programs that read a pipe rely on its nine columns.
+    if (out.to_terminal()) row.push_back(mount.version.empty() ? "-" : out.name(mount.version));
+    table.add(std::move(row));
   }
   if (!mounts->empty() && !out.json()) table.print(out);
   return kOk;
@@ -86,8 +95,8 @@ const Command kMounts{
     .help =
         "Lists the sessions of gfs-mount. A read-only mount has no session. A mount is\n"
         "`silent` if it has not renewed its lease for 10 seconds. OPEN and LOCKED count\n"
-        "files. Piped output is tab-separated, with SEEN in milliseconds. --json adds\n"
-        "the key and more counters.\n"
+        "files. Piped output is tab-separated, with SEEN in milliseconds and without\n"
+        "VERSION. --json has the version, the key and more counters.\n"
         "Example: mounts",
     .options = {},
     .run = list_mounts,

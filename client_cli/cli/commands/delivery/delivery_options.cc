@@ -7,6 +7,8 @@
 #include <memory>
 
 #include "base/units.h"
+#include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
 
@@ -99,7 +101,21 @@ Result<> read_retries(const Session& session, const Arguments& arguments, client
   return {};
 }
 
+Task<> probe_dead_letter(Filesystem& filesystem, std::string path) {
+  Result<FileInfo> found = co_await filesystem.stat_at_master(co_await filesystem.real_path(path, true)).outcome();
+  if (found && found->type == FileType::directory) co_await fail(Code::is_a_directory, "{} is a directory", path);
+  if (!found && found.error().code == Code::not_found)
+    found = co_await filesystem.stat_at_master(transfer::parent_of(path)).outcome();
+  if (!found) co_await fail(std::move(found));
+}
+
 }  // namespace
+
+Task<> warn_of_dead_letter_file(Session& session, Filesystem& filesystem, std::string path) {
+  const Result<> usable = co_await probe_dead_letter(filesystem, std::move(path)).outcome();
+  if (!usable && client::master_may_recover(usable.error().code)) co_await fail(Error(usable.error()));
+  if (!usable) session.warn("--dead cannot be written: " + usable.error().message);
+}
 
 Result<DeliveryOptions> delivery_options(const Session& session, const Arguments& arguments) {
   if (Result<> valid = check_target_options(arguments); !valid) return fail(std::move(valid));

@@ -30,6 +30,10 @@ struct DeliveryOptions {
 
 Result<DeliveryOptions> delivery_options(const Session& session, const Arguments& arguments);
 
+// Warns if the dead-letter file cannot be written. That is no error, because its directory may be created later. Fails only
+// if the master does not answer.
+Task<> warn_of_dead_letter_file(Session& session, Filesystem& filesystem, std::string path);
+
 // The help of the options that both commands have.
 inline constexpr std::string_view kToHelp = "deliver to this webhook or MQTT broker; @FILE reads the URL from a file";
 inline constexpr std::string_view kToSecretHelp =

@@ -1,3 +1,4 @@
+#include "base/units.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/events/event_text.h"
 #include "client_cli/cli/output/table.h"
@@ -13,24 +14,32 @@ Json cursor_json(const std::string& name, const bus::EventPosition& at) {
 
 Result<int> list(Session& session, const Arguments&) {
   Output& out = session.out();
-  auto ask = [](Filesystem& filesystem) { return filesystem.cursors(); };
+  auto ask = [](Filesystem& filesystem) { return filesystem.cursors_with_lags(); };
   Result<bus::ListCursors::Reply> reply = session.run<bus::ListCursors::Reply>(ask);
   if (!reply) return fail(std::move(reply));
-  Table table({"NAME", "AT", ">BEHIND", "STATE"});
+  Table table({"NAME", "AT", ">BEHIND", "STATE", ">OLDEST"});
   for (const bus::ListCursors::Cursor& one : reply->cursors) {
-    // In entries of the log. Positions of an older epoch cannot be compared.
-    const bool comparable = one.at.epoch == reply->last.epoch || one.at.index == 0;
-    const std::uint64_t behind = comparable ? reply->last.index - std::min(one.at.index, reply->last.index) : 0;
-    const std::string_view state = one.lapsed ? "lapsed" : "ok";
+    // If the master has not counted its events, all entries of the log do. Those of an older epoch cannot be compared.
+    const bool comparable = one.waiting >= 0 || one.at.epoch == reply->last.epoch || one.at.index == 0;
+    const std::uint64_t behind = one.waiting >= 0 ? static_cast<std::uint64_t>(one.waiting)
+                                                  : reply->last.index - std::min(one.at.index, reply->last.index);
+    const std::string_view state = one.lapsed ? "lapsed" : one.failing ? "failing" : one.overdue ? "overdue" : "ok";
     if (out.json()) {
       Json json = cursor_json(one.name, one.at);
       json["behind"] = comparable ? Json(behind) : Json(nullptr);
       json["state"] = state;
       json["moved_ms"] = one.moved_ms;
       if (!one.path.empty()) json["path"] = one.path;
+      if (one.waiting >= 0) json["oldest_ms"] = one.oldest_ms;
+      if (one.watch_due_ms > 0) json["due_ms"] = one.watch_due_ms;
       out.object(std::move(json));
     } else {
-      table.add({out.name(one.name), one.at.text(), comparable ? std::to_string(behind) : "-", std::string(state)});
+      std::vector<std::string> row{out.name(one.name), one.at.text(), comparable ? std::to_string(behind) : "-",
+                                   std::string(state)};
+      // Programs that read a pipe rely on its four columns.
+      if (out.to_terminal())
+        row.push_back(one.waiting > 0 ? format_duration(std::chrono::seconds((one.oldest_ms + 999) / 1000)) : "-");
+      table.add(std::move(row));
     }
   }
   if (!out.json() && !reply->cursors.empty()) table.print(out);
@@ -64,8 +73,10 @@ const Command kCursorLs{
     .summary = "list event cursors",
     .help =
         "Lists the named event consumers that the master tracks, with their positions.\n"
-        "BEHIND is the number of log entries that the consumer has not seen. A cursor is\n"
-        "lapsed if the events after it are no longer retained.\n"
+        "BEHIND counts the cursor's own events that are not processed yet, up to 10,000,\n"
+        "and OLDEST is the age of the first one. For a mirror, BEHIND counts log entries.\n"
+        "A cursor is lapsed if the events after it are no longer retained, failing if its\n"
+        "deliveries keep failing, and overdue if an event has waited longer than --due.\n"
         "Example: cursor ls",
     .options = {},
     .run = list,
@@ -77,8 +88,9 @@ const Command kCursorSet{
     .usage = "NAME now|beginning|POSITION",
     .summary = "create or move a cursor",
     .help =
-        "This also releases the cursor from the path that it belongs to, so that the\n"
-        "next watch can use it for another path.\n"
+        "Stop the cursor's watcher first, because it keeps its own position and writes\n"
+        "that back. This also releases the cursor from the path that it belongs to, so\n"
+        "that the next watch can use it for another path.\n"
         "Example: cursor set camera beginning",
     .options = {},
     .arguments_min = 2,

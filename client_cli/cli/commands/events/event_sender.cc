@@ -37,10 +37,15 @@ Result<> EventSender::send(const bus::Event& event, const std::function<void()>&
     const Result<DeliveryOutcome> outcome = target_->deliver(*delivery);
     if (outcome && outcome->is_acknowledged()) {
       live_failures_ = 0;
+      health_.note_success();
       return {};
     }
     if (interrupted()) break;  // the signal may be the reason for the failure
-    if (outcome && retries_.is_last(delivery->tries) && set_aside(event, outcome->failure)) return {};
+    if (outcome && retries_.is_last(delivery->tries) && set_aside(event, outcome->failure)) {
+      health_.note_dead_letter();
+      return {};
+    }
+    health_.note_failure(session_.executor().now());
     const Duration pause = retries_.delay_after(delivery->tries);
     session_.warn(fmt::format("event {}: {}; retrying in {}", event.position().text(), failure_of(outcome),
                               format_duration(pause)));

@@ -12,14 +12,20 @@
 
 #include "bus/messages/events.h"
 #include "client_cli/cli/commands/delivery/delivery_target.h"
+#include "client_cli/cli/commands/events/watcher_health.h"
 
 namespace gfs::cli {
 
 class EventSender {
  public:
   // `cursor` is part of the job id, and may be empty.
-  EventSender(Session& session, std::unique_ptr<DeliveryTarget> target, client::RetryRules retries, std::string cursor)
-      : session_(session), target_(std::move(target)), retries_(std::move(retries)), cursor_(std::move(cursor)) {}
+  EventSender(Session& session, std::unique_ptr<DeliveryTarget> target, client::RetryRules retries, std::string cursor,
+              WatcherHealth& health)
+      : session_(session),
+        target_(std::move(target)),
+        retries_(std::move(retries)),
+        cursor_(std::move(cursor)),
+        health_(health) {}
 
   // Events of the dead-letter file are skipped. Otherwise each failure would cause another event that fails.
   bool skips(const bus::Event& event) const;
@@ -42,6 +48,7 @@ class EventSender {
   const std::unique_ptr<DeliveryTarget> target_;
   const client::RetryRules retries_;
   const std::string cursor_;
+  WatcherHealth& health_;
 
   // State.
   ClusterId cluster_;                // nil before the first event

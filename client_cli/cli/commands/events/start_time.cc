@@ -62,10 +62,10 @@ Task<EventPosition> search_log(Session& session, TimeSearch search) {
 
 }  // namespace
 
-std::optional<WallMs> parse_start_time(const std::string& text, WallMs now) {
+std::optional<WallMs> parse_start_time(Session& session, const std::string& text, WallMs now) {
   if (bus::parse_event_position(text) || text.find_first_not_of("0123456789") == text.npos) return std::nullopt;
   if (const Result<Duration> age = parse_duration(text)) return now - to_ms(*age);
-  if (const Result<std::int64_t> seconds = parse_time("from", text)) return *seconds * 1000;
+  if (const Result<std::int64_t> seconds = parse_time(session, "from", text)) return *seconds * 1000;
   return std::nullopt;
 }
 

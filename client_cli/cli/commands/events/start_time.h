@@ -10,7 +10,7 @@
 namespace gfs::cli {
 
 // Accepts an age such as "2h", or a date. A bare number is a position, so it is no time.
-std::optional<WallMs> parse_start_time(const std::string& text, WallMs now);
+std::optional<WallMs> parse_start_time(Session& session, const std::string& text, WallMs now);
 
 // Returns the position after which the events of `path` from `time` on begin. It bisects the log, whose times ascend.
 // Warns if older events have expired and none of the retained ones is before that time.

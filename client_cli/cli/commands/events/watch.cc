@@ -1,6 +1,5 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/delivery/pattern_options.h"
-#include "client_cli/cli/commands/events/event_patterns.h"
 #include "client_cli/cli/commands/events/event_sender.h"
 #include "client_cli/cli/commands/events/event_text.h"
 #include "client_cli/cli/commands/events/start_time.h"
@@ -8,11 +7,13 @@
 #include "client_cli/cli/session/patterns.h"
 #include "client_cli/cli/session/real_path.h"
 #include "client_cli/cli/session/service.h"
+#include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/walk.h"
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/subscriber.h"
 #include "client_cli/client/transfer/paths.h"
+#include "master/events/event_patterns.h"
 
 namespace gfs::cli {
 
@@ -20,6 +21,7 @@ namespace {
 
 using client::Subscriber;
 using client::Subscription;
+using master::EventPatterns;
 using Events = std::vector<bus::Event>;
 
 constexpr Duration kAcknowledgeEvery = 1s;
@@ -32,6 +34,7 @@ struct Watching {
   std::shared_ptr<Subscriber> subscriber;
   EventPatterns patterns;
   std::optional<WallMs> start_time;
+  WatcherHealth health;
   std::optional<EventSender> sender;  // without it, events are printed
   bus::EventPosition done;  // the events up to here are printed and flushed, or their target has acknowledged them
   Instant acknowledged{};
@@ -53,7 +56,15 @@ Task<Events> next(Watching& watching, Filesystem& filesystem) {
 }
 
 Task<> acknowledge(Watching& watching) {
-  if (watching.subscriber) co_await watching.subscriber->acknowledge(watching.done);
+  if (!watching.subscriber) co_return;
+  // The report comes first, so that the cursor passes no dead letter of which health has not heard.
+  if (WatcherHealth& health = watching.health; health.has_news()) {
+    const Result<> reported =
+        co_await watching.subscriber->report(health.deliveries(), health.dead_letters()).outcome();
+    if (!reported && client::master_may_recover(reported.error().code)) co_await fail(Error(reported.error()));
+    health.note_reported();
+  }
+  co_await watching.subscriber->acknowledge(watching.done);
 }
 
 Task<> drop(Watching& watching) {
@@ -64,7 +75,8 @@ Task<> drop(Watching& watching) {
 // Moves the cursor if it has not been moved for `interval`. A master that is down delays this, but is not an error.
 Result<> move_cursor(Watching& watching, Duration interval) {
   const Instant now = watching.session.executor().now();
-  if (now - watching.acknowledged < (watching.behind ? interval : kAcknowledgeSilence)) return {};
+  const bool has_news = watching.behind || watching.health.has_news();
+  if (now - watching.acknowledged < (has_news ? interval : kAcknowledgeSilence)) return {};
   Result<> moved = watching.session.run<void>([&watching](Filesystem&) { return acknowledge(watching); });
   watching.acknowledged = watching.session.executor().now();
   if (moved) watching.behind = false;
@@ -92,8 +104,9 @@ Result<> print(Watching& watching, const Events& events, std::uint64_t& count) {
 Result<> deliver(Watching& watching, const Events& events, std::uint64_t& count) {
   const auto before_pause = [&watching] { (void)move_cursor(watching, 0s); };
   for (auto event = events.begin(); event != events.end() && count > 0; ++event) {
-    if (watching.sender->skips(*event)) continue;
-    if (event->is_live()) {
+    if (watching.sender->skips(*event)) {
+      mark_done(watching, *event);
+    } else if (event->is_live()) {
       const Result<bool> delivered = watching.sender->send_live(*event);
       if (!delivered) return fail(Error(delivered.error()));
       if (*delivered) --count;
@@ -132,6 +145,7 @@ Result<> watch(Watching& watching, Service& service, std::uint64_t count) {
     });
     Result<> handled = watching.sender ? deliver(watching, *events, count) : print(watching, *events, count);
     if (!handled) return handled;
+    if (!watching.subscription.cursor.empty()) watching.health.note_idle();
     if (count > 0) watching.done = watching.subscriber->at();
     if (Result<> moved = move_cursor(watching, kAcknowledgeEvery); !moved) return moved;
   }
@@ -175,6 +189,10 @@ Result<> prepare(Watching& watching, client::RetryRules& retries) {
     wanted.from = bus::ReadFrom::position;
     wanted.after = *after;
   }
+  if (!dead->empty()) {
+    const auto check = [&](Filesystem& filesystem) { return warn_of_dead_letter_file(session, filesystem, *dead); };
+    if (Result<> checked = session.run<void>(check); !checked) return checked;
+  }
   retries.dead_letter = *std::move(dead);
   wanted.filter.path = *std::move(path);
   warn_if_missing(session, wanted.filter.path);
@@ -191,20 +209,25 @@ Result<> read_selection(Watching& watching, const Arguments& arguments) {
   filter.kinds = arguments.values("kind");
   for (const std::string& kind : filter.kinds) {
     if (Result<> known = check_kind(kind); !known) return known;
+    if (!filter.path.empty() &&
+        (kind.starts_with("server.") || kind.starts_with("health.") || kind.starts_with("leader.")))
+      watching.session.warn(fmt::format("events of the kind {} have no path, so only a watch of / gets them", kind));
   }
   Result<bus::GroupRules> rules = pattern_options(watching.session, arguments);
   if (!rules) return fail(std::move(rules));
   Result<EventPatterns> patterns = EventPatterns::create(*std::move(rules));
   if (!patterns) return fail(std::move(patterns));
   watching.patterns = *std::move(patterns);
+  watching.subscription.patterns = watching.patterns.rules();
   return {};
 }
 
 Result<> read_start(Watching& watching, const std::string& text) {
   const WallMs now = to_ms(std::chrono::system_clock::now().time_since_epoch());
-  watching.start_time = parse_start_time(text, now);
-  if (watching.start_time > now)
-    return fail(Code::invalid_argument, "--from {}: this time (UTC) is in the future", text);
+  if (text.size() >= 5 && text[0] == '0' && text[2] == ':')
+    return fail(Code::invalid_argument, "--from {}: a time of day needs its date, as in 2026-11-24T10:30", text);
+  watching.start_time = parse_start_time(watching.session, text, now);
+  if (watching.start_time > now) return fail(Code::invalid_argument, "--from {}: this time is in the future", text);
   if (watching.start_time) return {};
   Result<> read = parse_from(watching.session, text, watching.subscription.from, watching.subscription.after);
   if (read || read.error().code != Code::invalid_argument) return read;
@@ -217,6 +240,10 @@ Result<int> run_watch(Session& session, const Arguments& arguments) {
   if (Result<> read = read_selection(watching, arguments); !read) return fail(std::move(read));
   wanted.cursor = arguments.value("name");
   wanted.live = arguments.has("live");
+  const Result<std::int64_t> due = parse_period(arguments, "due");
+  if (!due) return fail(Error(due.error()));
+  if (arguments.has("due") && wanted.cursor.empty()) return fail(Code::invalid_argument, "--due: only with --name");
+  wanted.due_ms = *due;
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   if (Result<> read = read_start(watching, arguments.value("from", "now")); !read) return fail(std::move(read));
@@ -229,10 +256,13 @@ Result<int> run_watch(Session& session, const Arguments& arguments) {
   if (!*target) session.end_when_unread();
   Result<> watched = until_answered(session, [&] { return prepare(watching, delivery->retries); });
   if (watched) {
-    if (*target) watching.sender.emplace(session, *std::move(target), delivery->retries, wanted.cursor);
+    if (*target)
+      watching.sender.emplace(session, *std::move(target), delivery->retries, wanted.cursor, watching.health);
     watched = watch(watching, service, *count);
   }
   if (watching.subscriber) {
+    if (watching.health.deliveries() == WatcherHealth::Deliveries::failing)
+      watching.health.note_success();  // it has ended
     (void)session.run_to_end<void>([&watching](Filesystem&) { return acknowledge(watching); });
     (void)session.run_to_end<void>([&watching](Filesystem&) { return drop(watching); });
   }
@@ -270,8 +300,9 @@ const Command kWatch{
         "Example: watch /logs --exclude '.*' --name audit --to mqtt://127.0.0.1/gfs",
     .options = {{0, "from", "WHEN",
                  "start now (the default), at the beginning, after a position that watch printed, or at a time "
-                 "such as 2h or 2026-11-24T10:30 (UTC)"},
+                 "such as 2h or 2026-11-24T10:30+01:00"},
                 {0, "name", "CURSOR", "store the position on the master under this name"},
+                {0, "due", "TIME", "with --name: raise GFS_WATCHER_BEHIND if an event waits for longer, or off"},
                 {0, "kind", "KIND", "show only this kind (file.removed) or family of kinds (file.); repeatable", false,
                  true},
                 {0, "match", "PATTERN", "show only names that match one of these shell patterns", false, true},

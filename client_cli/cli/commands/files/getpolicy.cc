@@ -37,17 +37,17 @@ Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
   if (!policy) return fail(std::move(policy));
   const Policy& holds = policy->effective;
   if (out.json()) {
-    out.object(
-        {{"path", *path},
-         {"type", policy->type == FileType::directory ? "dir" : "file"},
-         {"own", policy_json(policy->own)},
-         {"effective", policy_json(holds)},
-         {"files", policy->files},
-         {"directories", policy->directories},
-         {"bytes", policy->bytes},
-         {"keep", {{"ms", policy->keep_ms}, {"bytes", policy->keep_bytes}, {"from", policy->keep_from}}},
-         {"begin", policy->begin},
-         {"expire", {{"ms", policy->expire_ms}, {"bytes", policy->expire_bytes}, {"from", policy->expire_from}}}});
+    out.object({{"path", *path},
+                {"type", policy->type == FileType::directory ? "dir" : "file"},
+                {"own", policy_json(policy->own)},
+                {"effective", policy_json(holds)},
+                {"files", policy->files},
+                {"directories", policy->directories},
+                {"bytes", policy->bytes},
+                {"keep", {{"ms", policy->keep_ms}, {"bytes", policy->keep_bytes}, {"from", policy->keep_from}}},
+                {"begin", policy->begin},
+                {"expire", {{"ms", policy->expire_ms}, {"bytes", policy->expire_bytes}, {"from", policy->expire_from}}},
+                {"expect", {{"ms", policy->expect_ms}, {"silent_ms", policy->silent_ms}}}});
     return kOk;
   }
   const bool terminal = out.to_terminal();
@@ -82,7 +82,8 @@ Result<int> run_getpolicy(Session& session, const Arguments& arguments) {
                      {"begin", std::to_string(policy->begin)},
                      {"expire-time", time_limit(policy->expire_ms)},
                      {"expire-bytes", size_limit(policy->expire_bytes)},
-                     {"expire-from", policy->expire_from.empty() ? "-" : out.name(policy->expire_from)}});
+                     {"expire-from", policy->expire_from.empty() ? "-" : out.name(policy->expire_from)},
+                     {"expect", time_limit(policy->expect_ms)}});
   return kOk;
 }
 
@@ -99,7 +100,8 @@ const Command kGetpolicy{
         "the quotas count them. The keep-... fields show the retention of appended files\n"
         "and the path where it was set. `begin` is the offset of the first byte that a\n"
         "file still retains. The expire-... fields show the limits beyond which whole\n"
-        "files are removed.\n"
+        "files are removed. `expect` is the longest time without a write below it that\n"
+        "raises no warning.\n"
         "Example: getpolicy /metrics",
     .options = {},
     .arguments_max = 1,

@@ -6,6 +6,7 @@
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
+#include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/remote_tree.h"
 
 namespace gfs::cli {
@@ -93,7 +94,7 @@ Result<int> set_for_file(Session& session, const Arguments& arguments, const std
 
 // Each of these options is a request of its own.
 Result<> check_alone(const Arguments& arguments, std::string_view option) {
-  std::vector<std::string_view> others{"keep", "expire"};
+  std::vector<std::string_view> others{"keep", "expire", "expect"};
   for (const Rule& rule : kRules) others.push_back(rule.option);
   for (const std::string_view other : others) {
     if (other != option && arguments.has(option) && arguments.has(other))
@@ -103,15 +104,29 @@ Result<> check_alone(const Arguments& arguments, std::string_view option) {
   return {};
 }
 
+Result<int> set_expected(Session& session, const Arguments& arguments) {
+  const Result<std::int64_t> every = parse_period(arguments, "expect");
+  if (!every) return fail(Error(every.error()));
+  const Result<std::string> path = followed_path(session, arguments[0], true);
+  if (!path) return fail(Error(path.error()));
+  const auto set = [ask = bus::SetExpected{*path, *every}](Filesystem& filesystem) {
+    return filesystem.set_expected(ask);
+  };
+  if (Result<> done = mutate<void>(session, arguments, 1, set); !done) return fail(std::move(done));
+  print_mutation(session, arguments, {{"path", *path}});
+  return kOk;
+}
+
 Result<int> run_setpolicy(Session& session, const Arguments& arguments) {
   Result<std::string> path = session.path(arguments[0]);
   if (!path) return fail(std::move(path));
-  for (const std::string_view option : {"keep", "expire"}) {
+  for (const std::string_view option : {"keep", "expire", "expect"}) {
     if (Result<> alone = check_alone(arguments, option); !alone) return fail(std::move(alone));
   }
   if (arguments.has("expire")) return set_expiry(session, arguments);
   if (arguments.has("dry-run")) return fail(Code::invalid_argument, "--dry-run needs --expire");
   if (arguments.has("keep")) return set_keep(session, arguments);
+  if (arguments.has("expect")) return set_expected(session, arguments);
   Result<Policy> change = change_of(arguments);
   if (!change) return fail(std::move(change));
   Result<FileInfo> there = stat_followed(session, *path, true);
@@ -133,7 +148,7 @@ const Command kSetpolicy{
     .group = "Policies and quotas",
     .usage =
         "PATH [--ack MODE] [--replicas N] [--min N] [--trash TIME] [--quota-files N] [--quota-bytes SIZE] [--keep HOW] "
-        "[--expire HOW [--dry-run]]",
+        "[--expire HOW [--dry-run]] [--expect TIME]",
     .summary = "set replication, quotas, retention and expiry",
     .help =
         "A directory's policy applies to everything below it, unless a subdirectory\n"
@@ -160,6 +175,10 @@ const Command kSetpolicy{
         "written longer ago than the given time, and more until the rest fits into the\n"
         "given size. They go to the trash. Files that are being written stay. The command\n"
         "prints how much is about to go. --expire cannot be combined with other policies.\n"
+        "\n"
+        "--expect raises GFS_SOURCE_SILENT whenever nothing below the directory has been\n"
+        "written for that long. It cannot be combined with other policies either.\n"
+        "Example: setpolicy /cameras/gate --expect 10m\n"
         "Example: setpolicy /cameras --expire 30d,500GiB --dry-run\n"
         "Example: setpolicy /logs --keep 7d\n"
         "Example: setpolicy /metrics --ack primary --trash off --quota-bytes 200GiB",
@@ -172,6 +191,7 @@ const Command kSetpolicy{
                               {0, "quota-bytes", "SIZE", "maximum size, counting each file once"},
                               {0, "keep", "HOW", "retention: 7d, 10GiB, 7d,10GiB, all, or inherit"},
                               {0, "expire", "HOW", "expiry of whole files: 30d, 500GiB, 30d,500GiB, off, or inherit"},
+                              {0, "expect", "TIME", "warn if nothing is written below it for this long, or off"},
                               {'n', "dry-run", "", "with --expire: only print how much would be removed"}}),
     .arguments_min = 1,
     .arguments_max = 1,

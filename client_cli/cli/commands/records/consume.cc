@@ -6,6 +6,7 @@
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/service.h"
+#include "client_cli/cli/session/time_option.h"
 #include "client_cli/client/group_consumer.h"
 
 namespace gfs::cli {
@@ -133,6 +134,9 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
   Result<Duration> lease = parse_duration(arguments.value("lease", "30s"));
   if (!lease || *lease < 100ms || *lease > 1h) return fail(Code::invalid_argument, "--lease: must be from 100ms to 1h");
   consuming.settings.lease = *lease;
+  const Result<std::int64_t> due = parse_period(arguments, "due");
+  if (!due) return fail(Error(due.error()));
+  consuming.settings.due_ms = *due;
   Result<std::uint64_t> batch = arguments.number("batch", 64, 1, 4096);
   if (!batch) return fail(std::move(batch));
   consuming.settings.records = *batch;
@@ -211,6 +215,7 @@ const Command kConsume{
                  "with --exec: remove a file once all groups have processed it, unless it has changed"},
                 {0, "from", "WHEN", "in a directory: a new group starts at the `beginning` (default) or `now`"},
                 {0, "lease", "TIME", "redeliver a dead consumer's records after this time (default 30s)"},
+                {0, "due", "TIME", "raise GFS_GROUP_STALLED if a job waits for longer; the group keeps it until `off`"},
                 {0, "batch", "N", "fetch at most N records at a time (default 64)"},
                 {'n', "count", "N",
                  "exit after N records, or slightly more, because a dead consumer's records arrive together"},

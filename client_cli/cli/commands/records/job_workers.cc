@@ -15,7 +15,6 @@
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/transfer/local/local_files.h"
-#include "client_cli/client/transfer/paths.h"
 
 namespace gfs::cli {
 
@@ -27,14 +26,6 @@ constexpr Duration kLeaveWithin = 2s;
 
 std::string name_of_job(const Job& job) {
   return job.path.empty() ? fmt::format("the record at {}", job.offset) : fmt::format("the job for {:?}", job.path);
-}
-
-Task<> probe_dead_letter(Filesystem& filesystem, std::string path) {
-  Result<FileInfo> found = co_await filesystem.stat_at_master(co_await filesystem.real_path(path, true)).outcome();
-  if (found && found->type == FileType::directory) co_await fail(Code::is_a_directory, "{} is a directory", path);
-  if (!found && found.error().code == Code::not_found)
-    found = co_await filesystem.stat_at_master(transfer::parent_of(path)).outcome();
-  if (!found) co_await fail(std::move(found));
 }
 
 Task<Job> next_of(client::JobFeed& feed) { co_return co_await feed.next(); }
@@ -110,10 +101,7 @@ Task<> JobWorkers::check_dead_letter(Filesystem& filesystem) {
   if (dead == queue) co_await fail(Code::invalid_argument, "--dead: {} is the queue itself", queue);
   co_await client::check_dead_letter(queue, options_.group, dead);
 
-  // Its directory may be created later, so this is only a warning.
-  const Result<> usable = co_await probe_dead_letter(filesystem, dead).outcome();
-  if (!usable && awaits_master(usable.error())) co_await fail(Error(usable.error()));
-  if (!usable) session_.warn("--dead cannot be written: " + usable.error().message);
+  co_await warn_of_dead_letter_file(session_, filesystem, dead);
 }
 
 void JobWorkers::run_workers() {

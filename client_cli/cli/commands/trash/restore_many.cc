@@ -22,9 +22,9 @@ namespace {
 
 constexpr std::string_view kCommand = "trash restore";
 
-Result<Since> since_of(const std::string& text) {
+Result<Since> since_of(Session& session, const std::string& text) {
   if (const Result<Duration> age = parse_duration(text)) return Since{to_ms(*age), true};
-  const Result<std::int64_t> seconds = parse_time("since", text);
+  const Result<std::int64_t> seconds = parse_time(session, "since", text);
   if (!seconds) return fail(seconds.error().code, "{}, or is an age such as 2h", seconds.error().message);
   return Since{*seconds * 1000};
 }
@@ -202,7 +202,7 @@ Result<int> restore_many(Session& session, const Arguments& arguments) {
   if (!root) return fail(root.error());
   std::optional<Since> since;
   if (arguments.has("since")) {
-    const Result<Since> given = since_of(arguments.value("since"));
+    const Result<Since> given = since_of(session, arguments.value("since"));
     if (!given) return fail(given.error());
     since = *given;
   }

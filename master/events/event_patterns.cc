@@ -1,13 +1,13 @@
-#include "client_cli/cli/commands/events/event_patterns.h"
+#include "master/events/event_patterns.h"
 
 #include "base/name_patterns.h"
-#include "client_cli/client/transfer/paths.h"
+#include "master/events/event_filter.h"
 #include "master/queues/state/group_rules.h"
 
-namespace gfs::cli {
+namespace gfs::master {
 
 Result<EventPatterns> EventPatterns::create(bus::GroupRules rules) {
-  if (Result<> valid = master::check_rules(master::normalized(rules)); !valid) return fail(std::move(valid));
+  if (Result<> valid = check_rules(normalized(rules)); !valid) return fail(std::move(valid));
   EventPatterns patterns;
   patterns.rules_ = std::move(rules);
   return patterns;
@@ -23,7 +23,8 @@ bool EventPatterns::selects(std::string_view root, const bus::Event& event) cons
   }
   if (is_below) return false;
   // The event is about the watched path itself, about a directory above it, or has no path.
-  return rules_.match.empty() || (!event.path.empty() && selects_path(transfer::base_name(event.path)));
+  return rules_.match.empty() || is_of_tree(event.kind) ||
+         (!event.path.empty() && selects_path(std::string_view(event.path).substr(event.path.rfind('/') + 1)));
 }
 
 bool EventPatterns::selects_path(std::string_view relative) const {
@@ -32,11 +33,11 @@ bool EventPatterns::selects_path(std::string_view relative) const {
     const std::string_view name = relative.substr(0, slash);
     const bool is_last = slash == relative.npos;
     const bool is_admitted = rules_.match.empty() ? !matches_any(rules_.exclude, name, rules_.ignore_case)
-                             : is_last            ? master::admits_file(rules_, name)
-                                                  : master::admits_directory(rules_, name);
+                             : is_last            ? admits_file(rules_, name)
+                                                  : admits_directory(rules_, name);
     if (!is_admitted || is_last) return is_admitted;
     relative.remove_prefix(slash + 1);
   }
 }
 
-}  // namespace gfs::cli
+}  // namespace gfs::master

@@ -1,4 +1,4 @@
-#include "client_cli/client/escape.h"
+#include "base/escape.h"
 
 #include <fmt/format.h>
 
@@ -16,8 +16,12 @@ std::size_t printable_length(std::string_view text) {
   for (std::size_t i = 1; i < length; ++i) {
     if ((static_cast<unsigned char>(text[i]) & 0xc0) != 0x80) return 0;
   }
-  bool control = first == 0xc2 && static_cast<unsigned char>(text[1]) < 0xa0;
-  return control ? 0 : length;
+  char32_t code = first & (0x7fU >> length);
+  for (std::size_t i = 1; i < length; ++i) code = (code << 6) | (static_cast<unsigned char>(text[i]) & 0x3fU);
+  const char32_t least = length == 2 ? 0xa0 : length == 3 ? 0x800 : 0x10000;  // U+0080 to U+009F are controls
+  const bool is_valid = code >= least && code <= 0x10ffff && (code < 0xd800 || code > 0xdfff);
+  const bool breaks_or_reorders = (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
+  return is_valid && !breaks_or_reorders ? length : 0;
 }
 
 }  // namespace

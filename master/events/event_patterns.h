@@ -10,7 +10,7 @@
 #include "bus/messages/client/group.h"
 #include "bus/messages/events.h"
 
-namespace gfs::cli {
+namespace gfs::master {
 
 class EventPatterns {
  public:
@@ -18,6 +18,7 @@ class EventPatterns {
   // invalid_argument: a group would refuse these patterns.
   static Result<EventPatterns> create(bus::GroupRules rules);
 
+  const bus::GroupRules& rules() const { return rules_; }
   // `root` is the watched path, and empty for the whole cluster.
   bool selects(std::string_view root, const bus::Event& event) const;
 
@@ -27,4 +28,4 @@ class EventPatterns {
   bus::GroupRules rules_;
 };
 
-}  // namespace gfs::cli
+}  // namespace gfs::master

@@ -1,0 +1,40 @@
+#include "master/mounts/older_clients.h"
+
+#include "base/text.h"
+#include "master/work/work_review.h"
+
+namespace gfs::master {
+
+namespace {
+
+constexpr std::size_t kOlderClientsMax = 100;
+
+// A part that is not a number counts as -1, so bus::kUnreportedVersion is older than any other.
+std::vector<int> version_numbers(std::string_view version) {
+  std::vector<int> numbers;
+  for (const std::string_view part : split_at(version, '.')) numbers.push_back(parse_integer<int>(part).value_or(-1));
+  return numbers;
+}
+
+}  // namespace
+
+Task<std::vector<std::string>> list_older_clients(SessionService* mounts, const GatewayReports* gateways) {
+  std::vector<std::string> older;
+  const auto add = [&older](const std::string& name, std::string_view version) {
+    if (!version.empty() && version_numbers(version) < version_numbers(GFS_VERSION) && older.size() < kOlderClientsMax)
+      older.push_back(fmt::format("the {} (version {})", shown_name(name), shown_name(version)));
+  };
+  for (bus::ListMounts ask;;) {
+    const bus::ListMounts::Reply page = co_await mounts->list(ask, {});
+    for (const bus::ListMounts::Mount& one : page.mounts) {
+      ask.after = one.mount;
+      add(fmt::format("mount {}:{}", one.host, one.mountpoint), one.version);
+    }
+    if (!page.more) break;
+  }
+  for (const GatewayReports::Gateway& one : gateways->list())
+    add("S3 gateway " + one.report.address, one.report.version.empty() ? bus::kUnreportedVersion : one.report.version);
+  co_return older;
+}
+
+}  // namespace gfs::master
