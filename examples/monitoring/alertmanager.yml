@@ -1,7 +1,7 @@
 # prometheus-alertmanager --config.file=alertmanager.yml
 route:
   receiver: people
-  group_by: [alertname]
+  group_by: [alertname, subject]  # each directory, group or cursor gets its own notification
   group_wait: 10s
   repeat_interval: 12h
 receivers:

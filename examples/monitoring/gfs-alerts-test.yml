@@ -199,16 +199,81 @@ tests:
   - name: dead letters alert through a failover, until they are retried
     interval: 1m
     input_series:
-      - {series: 'gfs_group_dead_letters{instance="a", path="/in", group="g"}', values: "0 0 2 2 2 stale"}
-      - {series: 'gfs_group_dead_letters{instance="b", path="/in", group="g"}', values: "_x5 2 2 0"}
+      - {series: 'gfs_health_check{instance="a", code="GFS_DEAD_LETTERS"}', values: "0 0 1 1 1 stale"}
+      - {series: 'gfs_health_check{instance="b", code="GFS_DEAD_LETTERS"}', values: "_x5 1 1 0"}
+      - {series: 'gfs_work_stopped{instance="a", code="GFS_DEAD_LETTERS", subject="group g on /in"}', values: "_ _ 1 1 1 stale"}
+      - {series: 'gfs_work_stopped{instance="b", code="GFS_DEAD_LETTERS", subject="group g on /in"}', values: "_x5 1 1 stale"}
     alert_rule_test:
       - {eval_time: 1m, alertname: GfsDeadLetters, exp_alerts: []}
       - {eval_time: 7m, alertname: GfsDeadLetters, exp_alerts: []}
       - eval_time: 5m
         alertname: GfsDeadLetters
         exp_alerts:
-          - exp_labels: {path: /in, group: g, severity: warning}
-            exp_annotations: {summary: "The group g on /in has dead letters (group retry)"}
+          - exp_labels: {code: GFS_DEAD_LETTERS, subject: group g on /in, severity: warning}
+            exp_annotations: {summary: "Jobs or events have become dead letters: group g on /in"}
+  - name: each subject has its own alert, and a mute ends them all
+    interval: 1m
+    input_series:
+      - {series: 'gfs_health_check{code="GFS_SOURCE_SILENT"}', values: "1x10"}
+      - {series: 'gfs_health_muted{code="GFS_SOURCE_SILENT"}', values: "0x7 1x2"}
+      - {series: 'gfs_work_stopped{code="GFS_SOURCE_SILENT", subject="/gate"}', values: "1x4 stale"}
+      - {series: 'gfs_work_stopped{code="GFS_SOURCE_SILENT", subject="/yard"}', values: "_x3 1x7"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: GfsSourceSilent
+        exp_alerts:
+          - &gate
+            exp_labels: {code: GFS_SOURCE_SILENT, subject: /gate, severity: warning}
+            exp_annotations: {summary: "A directory has had no writes for longer than expected: /gate"}
+      - eval_time: 4m
+        alertname: GfsSourceSilent
+        exp_alerts:
+          - *gate
+          - &yard
+            exp_labels: {code: GFS_SOURCE_SILENT, subject: /yard, severity: warning}
+            exp_annotations: {summary: "A directory has had no writes for longer than expected: /yard"}
+      - {eval_time: 6m, alertname: GfsSourceSilent, exp_alerts: [*yard]}
+      - {eval_time: 8m, alertname: GfsSourceSilent, exp_alerts: []}
+  - name: a code alerts although only other codes have series for their subjects
+    interval: 1m
+    input_series:
+      - {series: 'gfs_health_check{code="GFS_QUOTA_EXCEEDED"}', values: "1x3"}
+      - {series: 'gfs_work_stopped{code="GFS_SOURCE_SILENT", subject="/gate"}', values: "1x3"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: GfsQuotaExceeded
+        exp_alerts:
+          - exp_labels: {code: GFS_QUOTA_EXCEEDED, severity: warning}
+            exp_annotations: {summary: "A quota keeps refusing writes"}
+  # There is no leader from 3m to 13m. The next leader needs 30 s to find the lost server, and all is well at 16m.
+  - name: an election neither resolves nor repeats an alert, and does not prolong a brief condition
+    interval: 10s
+    input_series:
+      - {series: 'gfs_health_check{instance="a", code="GFS_SERVICE_DIED"}', values: "1x17 stale"}
+      - {series: 'gfs_health_check{instance="b", code="GFS_SERVICE_DIED"}', values: "_x78 1x17 0x6"}
+      - {series: 'gfs_work_stopped{instance="a", code="GFS_SERVICE_DIED", subject="gateway g"}', values: "1x17 stale"}
+      - {series: 'gfs_work_stopped{instance="b", code="GFS_SERVICE_DIED", subject="gateway g"}', values: "_x78 1x17 stale"}
+      - {series: 'gfs_health_check{instance="a", code="GFS_SERVERS_LOST"}', values: "1x17 stale"}
+      - {series: 'gfs_health_check{instance="b", code="GFS_SERVERS_LOST"}', values: "_x78 0x2 1x14 0x6"}
+      - {series: 'gfs_health_check{instance="a", code="GFS_CHUNKS_LOST"}', values: "0x16 1 stale"}
+      - {series: 'gfs_health_check{instance="b", code="GFS_CHUNKS_LOST"}', values: "_x78 1 0x23"}
+    promql_expr_test:
+      # Both alerts fire at each of the 84 evaluations from 2m to 15m50s.
+      - expr: sum by (alertname, subject) (count_over_time(ALERTS{alertstate="firing", code!=""}[13m55s]))
+        eval_time: 15m50s
+        exp_samples:
+          - {labels: '{alertname="GfsServiceDied", subject="gateway g"}', value: 84}
+          - {labels: '{alertname="GfsServersLost"}', value: 84}
+      - {expr: 'ALERTS{code!=""}', eval_time: 16m, exp_samples: []}
+  - name: a master that is elected again also needs time to find the lost server
+    interval: 10s
+    input_series:
+      - {series: 'gfs_master_is_leader{instance="a"}', values: "1x17 0 1x12"}
+      - {series: 'gfs_health_check{instance="a", code="GFS_SERVERS_LOST"}', values: "1x17 stale 0 0 1x10"}
+    promql_expr_test:
+      - expr: sum(count_over_time(ALERTS{alertname="GfsServersLost", alertstate="firing"}[2m55s]))
+        eval_time: 5m
+        exp_samples: [{value: 18}]
   - name: only groups with jobs and without workers alert
     interval: 1m
     input_series:

@@ -4,233 +4,291 @@
 groups:
   - name: gfs-health
     rules:
+      # The alerts of this group select from this rule, so it must come first. It has a series for:
+      # 1. each directory, group, cursor or gateway that raises a code, with the label `subject`;
+      # 2. each other active code;
+      # 3. each firing alert, until a master has been the leader for a minute. Only the leader exports health, and a new
+      #    leader needs time to detect some conditions, so an election would otherwise resolve and repeat the alert.
+      - record: gfs:health_alarm
+        expr: >-
+          (
+            max by (code, subject) (gfs_work_stopped) == 1
+            or on (code) max by (code) (gfs_health_check) == 1
+            or (
+              max by (code, subject) (ALERTS{alertname=~"Gfs.+", alertstate="firing", code!=""})
+              unless on () (
+                gfs_health_check and gfs_health_check offset 1m
+                unless on (instance) min_over_time(gfs_master_is_leader[1m]) == 0
+              )
+            )
+          ) unless on (code) gfs_health_muted == 1
       - alert: GfsMasterBehind
-        expr: max by (code) (gfs_health_check{code="GFS_MASTER_BEHIND"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASTER_BEHIND"}
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Chunkservers have seen more of the log than this master has: its directory is an old copy"}
       - alert: GfsOtherMaster
-        expr: max by (code) (gfs_health_check{code="GFS_OTHER_MASTER"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_OTHER_MASTER"}
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Chunkservers follow another master of this cluster, which answers them"}
       - alert: GfsMastersAway
-        expr: max by (code) (gfs_health_check{code="GFS_MASTERS_AWAY"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASTERS_AWAY"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Masters of the group do not answer the leader"}
       - alert: GfsMastersLagging
-        expr: max by (code) (gfs_health_check{code="GFS_MASTERS_LAGGING"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASTERS_LAGGING"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A master does not keep up with the log"}
+      - alert: GfsMastersDuplicated
+        expr: gfs:health_alarm{code="GFS_MASTERS_DUPLICATED"}
+        for: 30s
+        labels: {severity: warning}
+        annotations: {summary: "Two machines run the same master, one of them from a copy of its disk"}
       - alert: GfsMastersNoSpare
-        expr: max by (code) (gfs_health_check{code="GFS_MASTERS_NO_SPARE"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASTERS_NO_SPARE"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "If one more master fails, the cluster stops"}
       - alert: GfsMasterDiskFull
-        expr: max by (code) (gfs_health_check{code="GFS_MASTER_DISK_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASTER_DISK_FULL"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "The master's disk is full"}
       - alert: GfsMasterDiskNearlyFull
-        expr: max by (code) (gfs_health_check{code="GFS_MASTER_DISK_NEARLY_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASTER_DISK_NEARLY_FULL"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The master's disk has less room than its log needs until old parts of it go"}
       - alert: GfsMasterMemoryFull
-        expr: max by (code) (gfs_health_check{code="GFS_MASTER_MEMORY_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASTER_MEMORY_FULL"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "The smallest master has no memory for more files"}
       - alert: GfsMasterMemoryLow
-        expr: max by (code) (gfs_health_check{code="GFS_MASTER_MEMORY_LOW"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASTER_MEMORY_LOW"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The smallest master has little memory left for more files"}
       - alert: GfsClusterFull
-        expr: max by (code) (gfs_health_check{code="GFS_CLUSTER_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_CLUSTER_FULL"}
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "Too few servers have room for a new chunk: new files cannot be written"}
       - alert: GfsClusterNearlyFull
-        expr: max by (code) (gfs_health_check{code="GFS_CLUSTER_NEARLY_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_CLUSTER_NEARLY_FULL"}
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "The same will soon be so, and what was deleted has given way already"}
+        annotations: {summary: "Most servers are nearly full, or the cluster will be full within a day"}
       - alert: GfsServersFull
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_FULL"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers have no room for a new chunk, or one of their disks takes no more bytes"}
       - alert: GfsServersNearlyFull
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_NEARLY_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_NEARLY_FULL"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers have less than 5 % of their disks free, or room for less than two chunks"}
       - alert: GfsChunksLost
-        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_LOST"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_CHUNKS_LOST"}
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Some chunks have no replica that can be reached"}
       - alert: GfsChunksCorrupt
-        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_CORRUPT"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_CHUNKS_CORRUPT"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Some replicas have bad blocks"}
       - alert: GfsChunksSuspect
-        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_SUSPECT"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_CHUNKS_SUSPECT"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Some replicas may have lost bytes in a power cut, or their disk was put back from an older image"}
       - alert: GfsChunksUnderReplicated
-        expr: max by (code) (gfs_health_check{code="GFS_CHUNKS_UNDER_REPLICATED"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_CHUNKS_UNDER_REPLICATED"}
         for: 30m
         labels: {severity: warning}
         annotations: {summary: "Some chunks have fewer replicas than they should"}
       - alert: GfsServersLost
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_LOST"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_LOST"}
         for: 30s
         labels: {severity: warning}
         annotations: {summary: "Servers do not answer"}
       - alert: GfsServersUnreachable
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_UNREACHABLE"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_UNREACHABLE"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers send heartbeats, but their address is wrong or a firewall blocks one of their ports"}
       - alert: GfsServersRefused
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_REFUSED"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_REFUSED"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers ask to register and may not"}
       - alert: GfsServersMaint
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_MAINT"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_MAINT"}
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "An operator put servers into maintenance: no repair for them"}
       - alert: GfsServersDrain
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_DRAIN"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_DRAIN"}
         for: 3d
         labels: {severity: warning}
         annotations: {summary: "An operator drains servers"}
       - alert: GfsServersSlow
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_SLOW"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_SLOW"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers are much slower than the others and get no new chunks for a while"}
       - alert: GfsServersFlapping
-        expr: max by (code) (gfs_health_check{code="GFS_SERVERS_FLAPPING"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SERVERS_FLAPPING"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers keep coming and going: lost and back twice within an hour, or five sessions that broke off"}
       - alert: GfsVersionsDiffer
-        expr: max by (code) (gfs_health_check{code="GFS_VERSIONS_DIFFER"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_VERSIONS_DIFFER"}
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "Nodes run programs of different versions"}
       - alert: GfsClocksDiffer
-        expr: max by (code) (gfs_health_check{code="GFS_CLOCKS_DIFFER"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_CLOCKS_DIFFER"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Clocks of boards are more than a minute away from most others'"}
       - alert: GfsKeysNotRequired
-        expr: max by (code) (gfs_health_check{code="GFS_KEYS_NOT_REQUIRED"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_KEYS_NOT_REQUIRED"}
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "The cluster changes over to keys, and still lets in everybody"}
       - alert: GfsBalanceStopped
-        expr: max by (code) (gfs_health_check{code="GFS_BALANCE_STOPPED"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_BALANCE_STOPPED"}
         for: 1d
         labels: {severity: warning}
         annotations: {summary: "An operator stopped the balance"}
       - alert: GfsDisksBad
-        expr: max by (code) (gfs_health_check{code="GFS_DISKS_BAD"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_DISKS_BAD"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Disks of servers are gone, or take no writes any more"}
       - alert: GfsDisksSlow
-        expr: max by (code) (gfs_health_check{code="GFS_DISKS_SLOW"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_DISKS_SLOW"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Disks are much slower than they used to be"}
       - alert: GfsFewServers
-        expr: max by (code) (gfs_health_check{code="GFS_FEW_SERVERS"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_FEW_SERVERS"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Fewer servers are up than the master's setting replicas (3)"}
       - alert: GfsRepairPaused
-        expr: max by (code) (gfs_health_check{code="GFS_REPAIR_PAUSED"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_REPAIR_PAUSED"}
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "An operator paused repair"}
       - alert: GfsRepairHeldBack
-        expr: max by (code) (gfs_health_check{code="GFS_REPAIR_HELD_BACK"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_REPAIR_HELD_BACK"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Very many servers were lost together, so copies wait 5 minutes, except of chunks that are down to one replica"}
       - alert: GfsRepairNeedsSpace
-        expr: max by (code) (gfs_health_check{code="GFS_REPAIR_NEEDS_SPACE"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_REPAIR_NEEDS_SPACE"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The servers have too little space for all replicas; add a machine or a disk, or remove files"}
       - alert: GfsMirrorBehind
-        expr: max by (code) (gfs_health_check{code="GFS_MIRROR_BEHIND"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MIRROR_BEHIND"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A mirror has not caught up within its due time"}
       - alert: GfsMirrorWarning
-        expr: max by (code) (gfs_health_check{code="GFS_MIRROR_WARNING"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MIRROR_WARNING"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A mirror cannot start, has a full target, or has seen most files emptied"}
       - alert: GfsGroupStalled
-        expr: max by (code) (gfs_health_check{code="GFS_GROUP_STALLED"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_GROUP_STALLED"}
         for: 1m
         labels: {severity: warning}
-        annotations: {summary: "A consumer group has consumers and work, but finishes no jobs"}
+        annotations: {summary: "Jobs hang, keep failing or are overdue{{ with $labels.subject }}: {{ . }}{{ end }}"}
+      - alert: GfsWatcherBehind
+        expr: gfs:health_alarm{code="GFS_WATCHER_BEHIND"}
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Deliveries of events keep failing or are overdue{{ with $labels.subject }}: {{ . }}{{ end }}"}
+      - alert: GfsDeadLetters
+        expr: gfs:health_alarm{code="GFS_DEAD_LETTERS"}
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "Jobs or events have become dead letters{{ with $labels.subject }}: {{ . }}{{ end }}"}
+      - alert: GfsServiceDied
+        expr: gfs:health_alarm{code="GFS_SERVICE_DIED"}
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A gateway or the last worker of a group has died{{ with $labels.subject }}: {{ . }}{{ end }}"}
+      - alert: GfsSourceSilent
+        expr: gfs:health_alarm{code="GFS_SOURCE_SILENT"}
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A directory has had no writes for longer than expected{{ with $labels.subject }}: {{ . }}{{ end }}"}
+      - alert: GfsQuotaExceeded
+        expr: gfs:health_alarm{code="GFS_QUOTA_EXCEEDED"}
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "A quota keeps refusing writes{{ with $labels.subject }}: {{ . }}{{ end }}"}
+      - alert: GfsQuotaNearlyFull
+        expr: gfs:health_alarm{code="GFS_QUOTA_NEARLY_FULL"}
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "A quota will be full within a day{{ with $labels.subject }}: {{ . }}{{ end }}"}
+      - alert: GfsUpgradeUnfinished
+        expr: gfs:health_alarm{code="GFS_UPGRADE_UNFINISHED"}
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "An upgrade has not been finalized for a week"}
       - alert: GfsTrashFull
-        expr: max by (code) (gfs_health_check{code="GFS_TRASH_FULL"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_TRASH_FULL"}
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "The trash has trash_items items: the oldest go early"}
       - alert: GfsTrashPurged
-        expr: max by (code) (gfs_health_check{code="GFS_TRASH_PURGED"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_TRASH_PURGED"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Removed files were purged from the trash early"}
       - alert: GfsFilesInDoubt
-        expr: max by (code) (gfs_health_check{code="GFS_FILES_IN_DOUBT"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_FILES_IN_DOUBT"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Some files may have wrong contents after a restore"}
       - alert: GfsBackupFailing
-        expr: max by (code) (gfs_health_check{code="GFS_BACKUP_FAILING"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_BACKUP_FAILING"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "A master's continuous backup is not current"}
       - alert: GfsExpiryOvertakes
-        expr: max by (code) (gfs_health_check{code="GFS_EXPIRY_OVERTAKES"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_EXPIRY_OVERTAKES"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Files expire before a mirror or a consumer group has had them"}
       - alert: GfsMassDeletion
-        expr: max by (code) (gfs_health_check{code="GFS_MASS_DELETION"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_MASS_DELETION"}
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "Most files of a directory were removed or have expired"}
       - alert: GfsSnapshotsFailing
-        expr: max by (code) (gfs_health_check{code="GFS_SNAPSHOTS_FAILING"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_SNAPSHOTS_FAILING"}
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "A snapshot schedule cannot create its snapshots"}
       - alert: GfsCollectionRefused
-        expr: max by (code) (gfs_health_check{code="GFS_COLLECTION_REFUSED"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_COLLECTION_REFUSED"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers refuse to put away the replicas of so many deleted chunks at once"}
       - alert: GfsUnknownChunks
-        expr: max by (code) (gfs_health_check{code="GFS_UNKNOWN_CHUNKS"}) == 1 unless on (code) gfs_health_muted == 1
+        expr: gfs:health_alarm{code="GFS_UNKNOWN_CHUNKS"}
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Servers hold chunks that this master has never given out: its log may be older than what they have seen"}
@@ -318,11 +376,6 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "Some chunks have all their replicas in one rack"}
-      - alert: GfsDeadLetters
-        expr: max without (instance) (gfs_group_dead_letters) > 0
-        for: 1m
-        labels: {severity: warning}
-        annotations: {summary: "The group {{ $labels.group }} on {{ $labels.path }} has dead letters (group retry)"}
       - alert: GfsGroupWithoutWorkers
         # A job that was delivered is no longer in the backlog, but still has an age.
         expr: >-
