@@ -163,7 +163,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
                 {settings_.heartbeat, settings_.replicas}),
       page_(executor_, state_,
             {overview_,
-             {mounts_.sessions, scheduler_, groups_.monitor(), events_, gateways_},
+             {mounts_.sessions, scheduler_, groups_.monitor(), events_, gateways_, state_.work()},
              {state_, admin_, policies_},
              [this]() -> Result<> {
                if (replica_.group->current()) return check_serving();
@@ -189,6 +189,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
     if (replica_.continuous_backup) replica_.continuous_backup->note(events);
     groups_.note_applied();
     if (settings_.history) replica_.history.events().note(events, state_);
+    for (const bus::Event& event : events) work_.note_event(event);
   });
   guard();
   registrar_.on_host([this](const std::string& host) { note_host(host); });
@@ -286,14 +287,15 @@ Result<> Leadership::check_serving() const {
 }
 
 void Leadership::watch_work() {
-  admin_.watch_work([this] {
+  admin_.watch_codes([this] {
     std::vector<std::string_view> codes;
     for (const Stoppage& one : work_.stoppages()) codes.push_back(one.code());
+    if (masters_.any_too_old()) codes.emplace_back("GFS_MASTERS_LAGGING");
     return codes;
   });
   events_.add_lags = [this](bus::ListCursors::Reply& reply) { return work_.add_lags(reply); };
-  groups_.on_leaving = [this](ConsumerGroups::Key key, ClientId member) {
-    return work_reports_.note_leaving(WorkSubject::group(key.first, std::move(key.second)), member);
+  groups_.on_leaving = [this](ConsumerGroups::Key key, ClientId member, bool others_remain) {
+    return work_reports_.note_leaving(WorkSubject::group(key.first, std::move(key.second)), member, others_remain);
   };
   gateways_.on_report = [this](bus::ReportGateway report, bus::Caller caller) {
     return work_reports_.note_gateway(std::move(report), std::move(caller));

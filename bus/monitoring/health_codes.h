@@ -112,10 +112,10 @@ inline constexpr std::array kHealthCodes{
         "GFS_WATCHER_BEHIND",
         "the deliveries of a watcher keep failing, or its events have waited longer than their due time; check the "
         "watcher's output and its receiver, or remove a retired watcher with `cursor rm`"},
-    HealthCode{
-        "GFS_DEAD_LETTERS",
-        "jobs or events have failed too often and were set aside; read the dead-letter file, then run `group retry` "
-        "or `health ack GFS_DEAD_LETTERS`"},
+    HealthCode{"GFS_DEAD_LETTERS",
+               "jobs or events have failed too often and were set aside; read the file that the program's `--dead` "
+               "names, then run "
+               "`health ack GFS_DEAD_LETTERS`, or `group retry` to process files again"},
     HealthCode{
         "GFS_SERVICE_DIED",
         "a gateway or the last worker of a group has vanished without stopping cleanly; start it again, or retire "

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "bus/codec/codec.h"
 #include "bus/messages/event_kinds.h"
+#include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::client {
@@ -63,7 +64,9 @@ Task<> Subscriber::begin() {
   acknowledged_ = subscription_.after;
   subscription_.from = bus::ReadFrom::position;
   begun_ = true;
-  (void)co_await report(deliveries_).outcome();  // a reader's key can follow a cursor, but cannot report
+  const Result<> reported = co_await report(deliveries_).outcome();  // a reader's key can follow, but not report
+  if (report_again_at_ && subscription_.on_unrecorded && (reported || !master_may_recover(reported.error().code)))
+    subscription_.on_unrecorded();
 }
 
 Task<> Subscriber::report(bus::ReportWatcher::Deliveries deliveries, std::uint32_t dead_letters) {
@@ -71,9 +74,13 @@ Task<> Subscriber::report(bus::ReportWatcher::Deliveries deliveries, std::uint32
   Context& context = filesystem_.parts().context;
   deliveries_ = deliveries;
   report_again_at_ = context.executor.now() + kWatcherReportAgain;
-  bus::ReportWatcher ask{
-      subscription_.cursor, subscription_.filter.kinds, subscription_.patterns, subscription_.due_ms, deliveries,
-      dead_letters};
+  bus::ReportWatcher ask{.name = subscription_.cursor,
+                         .kinds = subscription_.filter.kinds,
+                         .patterns = subscription_.patterns,
+                         .due_ms = subscription_.due_ms,
+                         .deliveries = deliveries,
+                         .dead_letters = dead_letters,
+                         .path = subscription_.filter.path};
   const Result<bus::ReportWatcher::Reply> reply =
       co_await context.master
           .ask(std::move(ask), "report the cursor", context.deadline(), MasterClient::AnswerFrom::master)

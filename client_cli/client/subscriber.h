@@ -10,6 +10,7 @@
 // Used on the Filesystem's thread. The Filesystem outlives it.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,6 +32,7 @@ struct Subscription {
   // For the lag of the cursor, as in bus::ReportWatcher. The caller applies the patterns itself.
   bus::GroupRules patterns = {};
   std::int64_t due_ms = bus::kKeepDue;
+  std::function<void()> on_unrecorded = {};  // is called at the start if the master does not record them
 };
 
 class Subscriber {

@@ -1,11 +1,12 @@
 // AlertBudget: keeps a limited key from flooding the alerts with directories, groups or cursors of its own.
 //
-// The subjects in the directory of such a key share five alerts, and get one more every ten minutes. A subject that has to
-// wait is reported with the next alert. Resolutions are free, because each follows an alert.
+// Alerts report five subjects in the directory of such a key, and one more every ten minutes. The others have to wait.
+// Subjects are counted instead of alerts, because each one can later send a resolution of its own.
 //
 // Pure: `now` is an argument.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 
@@ -16,9 +17,10 @@ namespace gfs::master {
 class AlertBudget {
  public:
   // An empty area has no limit.
-  bool allows(const std::string& area, Instant now) const {
+  bool allows(const std::string& area, int subjects, Instant now) const {
     const auto found = full_at_.find(area);
-    return found == full_at_.end() || found->second - now <= (kBurst - 1) * kRefill;
+    const Duration used = found == full_at_.end() ? Duration::zero() : std::max(found->second, now) - now;
+    return area.empty() || used <= (kBurst - subjects) * kRefill;
   }
   void spend(const std::string& area, Instant now) {
     std::erase_if(full_at_, [now](const auto& one) { return one.second <= now; });

@@ -1,6 +1,9 @@
 #include "master/alerts/alert_queue.h"
 
+#include <fmt/ranges.h>
+
 #include "base/log.h"
+#include "master/alerts/alert_subject.h"
 #include "master/monitoring/counters.h"
 
 namespace gfs::master {
@@ -63,7 +66,10 @@ bool AlertQueue::held_back(Place place) {
 AlertQueue::Place AlertQueue::note_delivered(Place place) {
   const Alert& alert = place->message.alert;
   ++counted.alerts_sent;
-  log::info("alert_sent", {{"code", alert.code}, {"state", alert.firing ? "firing" : "resolved"}});
+  const std::vector<std::string> about = names_in(alert.firing ? alert.machines : alert.recovered, Listed::both);
+  log::info("alert_sent", {{"code", alert.code},
+                           {"state", alert.firing ? "firing" : "resolved"},
+                           {"about", fmt::format("{}", fmt::join(about, ", "))}});
   if (delivered_) delivered_(alert);
   for (auto earlier = waiting_.begin(); earlier != place;) {
     earlier->overtaken = true;

@@ -72,15 +72,13 @@ Task<> AlertService::run() {
     };
     if (settings_.to_chat) health.held_back = outages.held_back(report.facts, health, planner, executor_.now());
     Fresh fresh = fresh_subjects(health, planner, report.diagnosis);
+    std::map<std::string_view, int> wanted;
     for (const auto& [subject, area] : fresh) {
-      if (!budget.allows(area, executor_.now())) health.held_back.insert(subject);
+      if (!budget.allows(area, ++wanted[area], executor_.now())) health.held_back.insert(subject);
     }
     std::vector<Alert> alerts = planner.plan(health, executor_.now());
     std::erase_if(fresh, [&planner](const auto& one) { return !planner.is_reported(one.first); });
-    std::set<std::pair<std::string, std::string>> spent;
-    for (const auto& [subject, area] : fresh) {
-      if (spent.emplace(subject.code, area).second) budget.spend(area, executor_.now());
-    }
+    for (const auto& [subject, area] : fresh) budget.spend(area, executor_.now());
     for (Alert& alert : alerts) queue_.add(message_of(std::move(alert), report, fresh));
     if (!unnoted_.empty() && noting_.empty()) noting_.spawn(note_told());
   }
@@ -166,11 +164,16 @@ AlertMessage AlertService::message_of(Alert alert, const HealthService::Report& 
     if (one.code != message.alert.code) continue;
     (fresh.contains({one.code, marked_subject(one.subject)}) ? message.findings : known).push_back(one.text);
   }
-  if (!message.findings.empty() && !message.summary.starts_with(message.findings.front())) {
+  const bool has_new_subject = !message.findings.empty();
+  std::ranges::move(known, std::back_inserter(message.findings));
+  if (message.findings.empty() || names_in(message.alert.machines, Listed::subjects).empty()) return message;
+  if (!message.summary.starts_with(message.findings.front())) {
     message.summary = message.findings.front();
     message.advice = advice_for(report.facts, message.alert.code);
   }
-  std::ranges::move(known, std::back_inserter(message.findings));
+  const std::vector<std::string> recovered = names_in(message.alert.recovered, Listed::subjects);
+  if (!has_new_subject && !recovered.empty())
+    message.summary = fmt::format("resolved for {}, but {}", list_of_names(recovered), message.summary);
   return message;
 }
 

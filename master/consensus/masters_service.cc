@@ -141,9 +141,10 @@ Task<> MastersService::run() {
   while (true) {
     co_await sleep_for_chore(endpoint_->executor(), kMemberCheckInterval);
     if (state_.masters().empty() || changing_) continue;
+    const MasterId ready = co_await find_learner_to_promote();
+    if (changing_) continue;
     std::vector<bus::MasterInfo> all = masters();
-    const auto learner = std::ranges::find_if(
-        all, [this](const bus::MasterInfo& one) { return one.learner && group_.followers().caught_up(one.id); });
+    const auto learner = std::ranges::find(all, ready, &bus::MasterInfo::id);
     const bus::Address promoted = learner == all.end() ? bus::Address() : learner->address;
     if (learner != all.end()) learner->learner = false;
     if (all == state_.masters()) continue;
@@ -153,22 +154,34 @@ Task<> MastersService::run() {
   }
 }
 
+// An older master can catch up until it meets an op that it does not know, so its progress does not prove its version.
+Task<MasterId> MastersService::find_learner_to_promote() {
+  for (const bus::MasterInfo& one : masters()) {
+    if (!one.learner || !group_.followers().caught_up(one.id) || too_old_.contains(one.id)) continue;
+    if (co_await can_read_log(one)) co_return one.id;
+  }
+  co_return MasterId();
+}
+
+Task<bool> MastersService::can_read_log(bus::MasterInfo master) {
+  const bus::Hello ask{endpoint_->program()};
+  const bus::CallOptions options{kVersionCheckInterval};
+  const Result<bus::Hello::Reply> said =
+      co_await endpoint_->call(bus::Peer::at(master.address), ask, options).outcome();
+  if (!said) co_return false;
+  too_old_.erase(master.id);
+  if (said->level < state_.level()) too_old_[master.id] = said->program.substr(0, kProgramNameMax);
+  co_return said->level >= state_.level();
+}
+
 Task<> MastersService::check_versions() {
   while (true) {
     co_await sleep_for_chore(endpoint_->executor(), kVersionCheckInterval);
     std::erase_if(too_old_, [this](const auto& one) { return !group_.raft().members().has(one.first); });
     if (too_old_.empty() && !group_.followers().any_lagging()) continue;
     for (const bus::MasterInfo& one : masters()) {
-      if (one.id == group_.raft().self() || group_.followers().caught_up(one.id)) {
-        too_old_.erase(one.id);
-        continue;
-      }
-      const bus::Hello ask{endpoint_->program()};
-      const bus::CallOptions options{kVersionCheckInterval};
-      const Result<bus::Hello::Reply> said =
-          co_await endpoint_->call(bus::Peer::at(one.address), ask, options).outcome();
-      if (said && said->level < state_.level()) too_old_[one.id] = said->program.substr(0, kProgramNameMax);
-      if (said && said->level >= state_.level()) too_old_.erase(one.id);
+      const bool is_suspect = too_old_.contains(one.id) || !group_.followers().caught_up(one.id);
+      if (is_suspect && one.id != group_.raft().self()) (void)co_await can_read_log(one);
     }
   }
 }

@@ -324,7 +324,9 @@ HealthCause cause_of_code(const HealthFacts& facts, const std::string& code) {
   if (code == "GFS_FEW_SERVERS") {
     return {status.up == 0 ? "no chunkserver is up"
                            : fmt::format("only {} up", counted_noun(status.up, "chunkserver is", "chunkservers are")),
-            "Add machines with `gfs-cli machine invite NAME`."};
+            facts.servers.size() == 2
+                ? "Add a machine with `gfs-cli machine invite NAME`, or run `gfs-cli setpolicy / --replicas 2`."
+                : "Add machines with `gfs-cli machine invite NAME`."};
   }
   if (code == "GFS_MASTERS_NO_SPARE")
     return {"the group has no spare master", "Add one with `gfs-cli machine invite NAME --master`."};
@@ -351,6 +353,7 @@ std::vector<HealthCause> find_causes(const HealthFacts& facts, const HealthFindi
                                      const std::map<std::string, MachineOutage>& outages) {
   std::vector<std::string> codes = facts.status.codes;
   for (const Stoppage& one : facts.stoppages) std::erase(codes, one.code());
+  for (const std::string& code : facts.hidden_codes) std::erase(codes, code);
   const auto is_effect = [&outages](const std::string& code) {
     return follows_from_outage(code) || code == "GFS_CHUNKS_LOST" || code == "GFS_SERVERS_LOST" ||
            code == "GFS_MASTERS_AWAY" ||
@@ -434,6 +437,8 @@ Diagnosis diagnose(const HealthFacts& facts) {
   std::vector<std::string> clauses;
   std::vector<HealthCause> causes = find_causes(facts, findings, outages);
   if (!facts.stoppages.empty()) causes.push_back(cause_of_stoppages(facts));
+  if (causes.empty() && !facts.hidden_codes.empty())
+    causes.push_back({"work outside this key's directory needs attention"});
   for (const HealthCause& cause : causes) {
     clauses.push_back(cause.text);
     if (result.advice.empty()) result.advice = cause.advice;

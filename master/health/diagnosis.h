@@ -71,6 +71,7 @@ struct HealthFacts {
   std::vector<DeletionWarning> deletions = {};
   std::set<ServerId> short_of_space = {};  // for repair
   std::vector<Stoppage> stoppages = {};
+  std::set<std::string> hidden_codes = {};                // of the stoppages that a limited key may not see
   std::map<std::string, std::string> cursor_scopes = {};  // of the cursors above that belong to a limited key
 };
 

@@ -19,7 +19,11 @@ void hide_outside(std::string_view directory, const Cursors& cursors, HealthFact
   std::erase_if(facts.warning_cursors, hidden);
   facts.groups.clear();
   facts.deletions.clear();
-  std::erase_if(facts.stoppages, [directory](const Stoppage& one) { return !is_in(directory, one.path); });
+  std::erase_if(facts.stoppages, [&](const Stoppage& one) {
+    if (is_in(directory, one.path)) return false;
+    if (!one.subject.empty()) facts.hidden_codes.emplace(one.code());
+    return true;
+  });
 }
 
 std::vector<Diagnosis::Finding> first_findings(std::vector<Diagnosis::Finding> all) {
@@ -105,7 +109,8 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
   facts.damage = from_.faults.damage_of(info.server.text());
   facts.unreachable = from_.servers.unreachable(info.server, now);
   const Instant alive = std::max(server->answered, server->lived);
-  facts.runs = alive > server->heard + from_.servers.clocks().suspect_after && now < alive + kSignOfLifeValid;
+  facts.runs =
+      alive > std::max(server->heard, since_) + from_.servers.clocks().suspect_after && now < alive + kSignOfLifeValid;
   const auto& blocked = from_.servers.impaired().blocked();
   if (const auto found = blocked.find(info.server); found != blocked.end()) {
     facts.blocked_port = found->second.what;

@@ -26,6 +26,7 @@ class DirectoryPolicies {
     InodeId directory, limited;
     bool of_names = false;
     std::uint64_t wanted = 0;
+    InodeId file = {};  // that could not grow
   };
   using Refused = std::function<void(const Refusal&)>;
 

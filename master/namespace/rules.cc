@@ -67,7 +67,7 @@ Result<> change_policy(Namespace& names, InodeId directory, const bus::Policy& c
 }
 
 Result<> check_quota(const Namespace& names, InodeId directory, const Usage& more, const Usage& less, InodeId from,
-                     const Usage& gone) {
+                     const Usage& gone, InodeId growing) {
   if (names.policies().empty()) return {};
   std::vector<InodeId> above;
   for (InodeId at = from; at.value != 0; at = names.inode(at)->parent) above.push_back(at);
@@ -83,7 +83,7 @@ Result<> check_quota(const Namespace& names, InodeId directory, const Usage& mor
                   names.name_of(at), policy->quota_files, used.names(), more.names() - less.names());
     }
     if (exceeds(policy->quota_bytes, used.bytes, more.bytes, less.bytes)) {
-      note_quota_refusal(names, {directory, at, false, more.bytes - less.bytes});
+      note_quota_refusal(names, {directory, at, false, more.bytes - less.bytes, growing});
       return fail(Code::quota_exceeded, "{} may hold {} bytes, has {}, and would get {} more", names.name_of(at),
                   policy->quota_bytes, used.bytes, more.bytes - less.bytes);
     }
@@ -95,7 +95,8 @@ Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before
   if (names.policies().empty()) return {};
   for (const InodeId name : names.names_of(file)) {
     const InodeId directory = names.nameless_path(name) ? names.directory_of(name) : names.inode(name)->parent;
-    if (Result<> room = check_quota(names, directory, {.bytes = after}, {.bytes = before}); !room) return room;
+    if (Result<> room = check_quota(names, directory, {.bytes = after}, {.bytes = before}, {}, {}, name); !room)
+      return room;
   }
   return {};
 }

@@ -21,7 +21,7 @@ Result<> change_policy(Namespace& names, InodeId directory, const bus::Policy& c
 // `from` is the old parent: directories above both places hold the tree already and are not checked.
 // `gone` is about to be removed from `directory`. Unlike `less`, it does not excuse a quota that stays exceeded.
 Result<> check_quota(const Namespace& names, InodeId directory, const Usage& more, const Usage& less = {},
-                     InodeId from = {}, const Usage& gone = {});
+                     InodeId from = {}, const Usage& gone = {}, InodeId growing = {});
 
 // The same check for each name of a file that grows from `before` to `after` bytes.
 Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before, std::uint64_t after);

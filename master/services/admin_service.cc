@@ -237,7 +237,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   for (const DeletionWarning& one : deletions()) {
     if (std::ranges::count(reply.codes, one.code) == 0) reply.codes.push_back(one.code);
   }
-  for (const std::string_view code : work_codes_ ? work_codes_() : std::vector<std::string_view>()) {
+  for (const std::string_view code : more_codes_ ? more_codes_() : std::vector<std::string_view>()) {
     if (std::ranges::count(reply.codes, code) == 0) reply.codes.emplace_back(code);
   }
   const bool error = std::ranges::any_of(reply.codes, bus::is_critical);

@@ -60,8 +60,8 @@ class AdminService {
   void watch_directories(const DirectoryFaults& faults) { faults_ = &faults; }
   void watch_memory(const MemoryGuard& memory) { memory_ = &memory; }
   void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
-  // `codes` returns the health codes of the users' work, perhaps several times each.
-  void watch_work(std::function<std::vector<std::string_view>()> codes) { work_codes_ = std::move(codes); }
+  // `codes` returns further health codes, such as those of the users' work, perhaps several times each.
+  void watch_codes(std::function<std::vector<std::string_view>()> codes) { more_codes_ = std::move(codes); }
   void watch_deletions(std::function<std::vector<DeletionWarning>()> warnings) { deletions_ = std::move(warnings); }
   std::vector<DeletionWarning> deletions() const { return deletions_ ? deletions_() : std::vector<DeletionWarning>(); }
   // The number of servers that a new chunk needs.
@@ -105,7 +105,7 @@ class AdminService {
   const MemoryGuard* memory_ = nullptr;
   const RaftDriver* group_ = nullptr;
   std::function<bool()> schedule_fails_;
-  std::function<std::vector<std::string_view>()> work_codes_;
+  std::function<std::vector<std::string_view>()> more_codes_;
   std::function<std::vector<DeletionWarning>()> deletions_;
   std::string address_;
   std::string host_;

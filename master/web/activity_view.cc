@@ -95,19 +95,29 @@ ActivityList schedule_rows(const bus::ListSnapshotSchedules::Reply& all, bool re
   return list;
 }
 
-ActivityList group_rows(const std::vector<bus::ListGroups::Group>& groups, bool reads) {
+ActivityList group_rows(const std::vector<bus::ListGroups::Group>& groups, const WorkRecords& work, bool reads) {
   ActivityList list;
   std::size_t position = 0;
   for (const bus::ListGroups::Group& one : groups) {
     const bool named = reads || (!one.path.empty() && ++position <= kGroupsWithSeries);
     const bool lacks_workers = one.consumers == 0 && one.backlog + one.under_way > 0 && one.oldest_ms >= 60'000;
-    list.add(one.stalled_ms > 0 || one.dead > 0 || lacks_workers, [&]() -> ActivityJson {
-      return {{"name", text_if(named, one.name)}, {"path", text_if(named, one.path)},
-              {"of_directory", one.of_directory}, {"backlog", one.backlog},
-              {"under_way", one.under_way},       {"oldest_ms", one.oldest_ms},
-              {"retries", one.retries},           {"consumers", one.consumers},
-              {"stalled_ms", one.stalled_ms},     {"dead", one.dead},
-              {"settling", one.settling},         {"left_out", one.unclosed + one.appended}};
+    const WorkSubject group = WorkSubject::group(one.inode, one.name);
+    const bool died = work.alarms().contains({WorkAlarm::Kind::died, group});
+    const bool is_behind = one.stalled_ms > 0 || work.alarms().contains({WorkAlarm::Kind::behind, group});
+    list.add(is_behind || died || one.dead > 0 || lacks_workers, [&]() -> ActivityJson {
+      return {{"name", text_if(named, one.name)},
+              {"path", text_if(named, one.path)},
+              {"of_directory", one.of_directory},
+              {"backlog", one.backlog},
+              {"under_way", one.under_way},
+              {"oldest_ms", one.oldest_ms},
+              {"retries", one.retries},
+              {"consumers", one.consumers},
+              {"stalled_ms", one.stalled_ms},
+              {"dead", one.dead},
+              {"settling", one.settling},
+              {"left_out", one.unclosed + one.appended},
+              {"died", died}};
     });
   }
   return list;
@@ -173,7 +183,7 @@ Task<std::string> activity_view(ActivitySources sources, bus::Rates::Keys keys, 
     json["gateways"] = gateway_rows(sources.gateways, reads).json();
     json["schedules"] = schedule_rows(co_await sources.schedules.list({}, {}), reads).json();
     json["keys"] = key_rows(keys, reads).json();
-    json["groups"] = group_rows(sources.groups.list(), reads).json();
+    json["groups"] = group_rows(sources.groups.list(), sources.work, reads).json();
   }
   co_return bus::json_line(json);
 }

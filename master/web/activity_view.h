@@ -16,6 +16,7 @@ struct ActivitySources {
   GroupMonitor& groups;
   EventService& events;
   GatewayReports& gateways;
+  const WorkRecords& work;
 };
 
 // Returns JSON with at most 50 rows of each list, those with a problem first. Names that the viewer may not see are

@@ -72,10 +72,12 @@ PageJson health_json(const HealthService::Report& report, const Alerts& alerts, 
     for (const Diagnosis::Finding& one : report.diagnosis.findings) {
       if (one.code == code) findings.push_back(one.text);
     }
+    const bool of_work = std::ranges::count(report.facts.stoppages, code, &Stoppage::code) > 0;
     json.push_back({{"code", code},
                     {"severity", bus::severity_of(code)},
                     {"advice", bus::meaning_of(code)},
                     {"findings", std::move(findings)},
+                    {"of_work", of_work},
                     {"muted_ms", code_muted_for(alerts, code, report.diagnosis, now)}});
   }
   return json;

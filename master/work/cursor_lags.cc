@@ -5,6 +5,7 @@
 
 #include "bus/codec/codec.h"
 #include "master/events/event_filter.h"
+#include "master/namespace/path.h"
 
 namespace gfs::master {
 
@@ -53,7 +54,9 @@ CursorLags::Search* CursorLags::update(const std::string& name) {
   const Cursor* cursor = state_.cursors().find(name);
   if (cursor == nullptr) return nullptr;
   const WorkService& service = state_.work().service(WorkSubject::cursor(name));
-  const std::string& path = cursor->path.empty() ? cursor->status.scope : cursor->path;
+  std::string path = cursor->path.empty() ? service.path : cursor->path;
+  // A limited key can name any path, but must learn nothing about the events outside its directory.
+  if (const std::string& scope = cursor->status.scope; !scope.empty() && !is_in(scope, path)) path = scope;
   const bus::EventFilter filter{.path = path == "/" ? "" : path, .kinds = service.kinds};
   const auto [found, is_new] = searches_.try_emplace(name);
   Search& search = found->second;

@@ -62,11 +62,15 @@ void FillForecast::find_directories() {
   });
   for (const auto& [id, rule] : state_.expiry().all()) add(id);
   for (const auto& [id, rule] : names.retention().rules()) add(id);
+  std::vector<InodeId> outdated;
   for (auto& [id, directory] : directories_) {
     directory.above = names.inode(id)->parent;
     while (directory.above.value != 0 && !directories_.contains(directory.above))
       directory.above = names.inode(directory.above)->parent;
+    // The samples above a new directory include its growth.
+    if (directory.own.empty() && directory.above.value != 0) outdated.push_back(directory.above);
   }
+  for (const InodeId id : outdated) directories_.at(id) = {directories_.at(id).above};
 }
 
 void FillForecast::sample() {
@@ -87,7 +91,13 @@ void FillForecast::sample() {
 void FillForecast::forecast() {
   std::vector<std::pair<std::size_t, InodeId>> by_depth;
   for (auto& [id, directory] : directories_) {
-    directory.rate = directory.growth = {steady_rate(directory.own, 0), steady_rate(directory.own, 1)};
+    for (std::size_t unit = 0; unit < directory.peak.size(); ++unit) {
+      const double rate = steady_rate(directory.own, unit);
+      if (rate < directory.peak.at(unit) && sampled_at_ - directory.peaked.at(unit) < kFillDay) continue;
+      directory.peak.at(unit) = rate;
+      directory.peaked.at(unit) = sampled_at_;
+    }
+    directory.rate = directory.growth = directory.peak;
     std::size_t depth = 0;
     for (InodeId at = directory.above; at.value != 0; at = directories_.at(at).above) ++depth;
     by_depth.emplace_back(depth, id);

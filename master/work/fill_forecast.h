@@ -2,7 +2,7 @@
 //
 // It samples the usage of each directory that has a quota, an expiry or a retention, without the usage of such directories
 // below it. The rate of growth is the lowest one of the last three periods of two hours, so that one import does not
-// count. Each directory then grows for a day, or until its limits begin to delete or refuse data.
+// count. The highest such rate of the last day applies, so that a quiet night ends no alarm. Each directory then grows for a day, or until its limits begin to delete or refuse data.
 //
 // Samples are only in memory. A new leader keeps the logged forecasts of raised alarms until it has its own.
 //
@@ -32,8 +32,10 @@ class FillForecast {
   struct Directory {
     InodeId above;                 // the nearest one that is sampled; {0} for the root
     std::deque<Amounts> own = {};  // the latest last
-    Amounts rate = {};             // for each day, including the directories below it
-    Amounts growth = {};           // within the next day, if its own quota did not exist
+    Amounts peak = {};             // of its own rate
+    std::array<WallMs, 2> peaked = {};
+    Amounts rate = {};    // for each day, including the directories below it
+    Amounts growth = {};  // within the next day, if its own quota did not exist
   };
 
   void sample();

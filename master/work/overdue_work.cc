@@ -53,7 +53,7 @@ void OverdueWork::review_cursor(WorkReview& review, const WorkSubject& cursor, c
   const std::string waiting = waits ? "has an event that has waited for " + spoken_ms(lag->oldest) : "";
   const bool is_late = lag ? is_overdue(review, cursor, {!waits, lag->oldest, static_cast<std::uint64_t>(lag->oldest)})
                            : service.due > 0 && review.is_raised(alarm);
-  if (service.failing) {
+  if (service.failing && (waits || !lag)) {
     review.add(alarm, waiting + (waits ? ", because its deliveries keep failing" : "keeps failing to deliver"));
   } else if (is_late) {
     review.add(alarm, waits ? waiting : "is behind");

@@ -17,8 +17,11 @@ constexpr WallMs kShortPeriod = 120'000;
 
 void SilentSources::note_growth(InodeId file, WallMs now) {
   if (state_.work().sources().empty() || MUTANT("growth_is_silence")) return;
-  const Namespace& names = state_.names();
-  for (InodeId at = source_directory(names, file); at.value != 0; at = names.inode(at)->parent) {
+  note_activity(source_directory(state_.names(), file), now);
+}
+
+void SilentSources::note_activity(InodeId directory, WallMs now) {
+  for (InodeId at = directory; state_.names().inode(at) != nullptr; at = state_.names().inode(at)->parent) {
     if (state_.work().sources().contains(at)) grown_[at] = now;
   }
 }
@@ -36,8 +39,9 @@ bool SilentSources::review(WorkReview& review) {
     if (silent <= source.every - kAskBeforeDue || !is_live(state_.names(), directory)) continue;
     const WorkAlarm alarm{WorkAlarm::Kind::silent, WorkSubject::directory(directory)};
     const bool is_raised = review.is_raised(alarm);
-    const bool is_due =
-        silent > source.every && (is_raised || (review.has_settled(source.every) && !is_refused(review, directory)));
+    // A new leader does not know when a write was last refused.
+    const bool may_be_refused = !review.has_led_for(source.every) && is_refused(review, directory);
+    const bool is_due = silent > source.every && (is_raised || (review.has_settled(source.every) && !may_be_refused));
     needs_growth =
         needs_growth || silent <= source.every || !review.has_settled(source.every) || source.every < kShortPeriod;
     if (!is_due) continue;

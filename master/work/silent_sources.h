@@ -18,6 +18,8 @@ class SilentSources {
 
   // The file is longer than the log says.
   void note_growth(InodeId file, WallMs now);
+  // Also for a write that a quota has refused, which shows that the source is alive.
+  void note_activity(InodeId directory, WallMs now);
   // Returns whether note_growth() is needed now. Call it after the review of quotas, because they explain a silence.
   bool review(WorkReview& review);
   WallMs silence(InodeId directory, WallMs now) const;

@@ -30,8 +30,10 @@ WorkMonitor::WorkMonitor(Executor& executor, Sources sources)
       overdue_(from_.groups, lags_) {}
 
 Task<> WorkMonitor::run() {
-  from_.state.on_quota_refusal(
-      [this](const DirectoryPolicies::Refusal& refusal) { refusals_.note(refusal, from_.journal.now()); });
+  from_.state.on_quota_refusal([this](const DirectoryPolicies::Refusal& refusal) {
+    refusals_.note(refusal, from_.journal.now());
+    sources_.note_activity(refusal.directory, from_.journal.now());
+  });
   from_.sizes.on_growth = [this](InodeId file) { sources_.note_growth(file, from_.journal.now()); };
   while (true) {
     co_await sleep_for_chore(executor_, kReviewEvery);
@@ -159,8 +161,9 @@ Task<> WorkMonitor::add_lags(bus::ListCursors::Reply& reply) {
       one.oldest_ms = lag->oldest;
     }
     one.watch_due_ms = service.due;
-    one.failing = service.failing;
-    one.overdue = !one.failing && raised_.contains({WorkAlarm::Kind::behind, subject});
+    const bool is_behind = raised_.contains({WorkAlarm::Kind::behind, subject});
+    one.failing = is_behind && service.failing;
+    one.overdue = is_behind && !service.failing;
   }
 }
 
@@ -168,10 +171,10 @@ Task<> WorkMonitor::observe(Sheet& sheet) {
   co_await lags_.count_all();
   const MasterState& state = from_.state;
   const WallMs now = from_.journal.now();
-  std::set<std::pair<std::string_view, std::string_view>> shown;
+  std::map<std::string_view, std::set<std::string_view>> shown;
   for (const Stoppage& one : stoppages()) {
-    if (one.subject.empty() || shown.size() == kWorkSeriesMax || !shown.emplace(one.code(), one.subject).second)
-      continue;
+    std::set<std::string_view>& subjects = shown[one.code()];
+    if (one.subject.empty() || subjects.size() == kWorkSeriesMax || !subjects.insert(one.subject).second) continue;
     sheet.gauge("gfs_work_stopped", "1 for each directory, group, cursor or gateway that raises a health code.", 1,
                 {{"code", std::string(one.code())}, {"subject", one.subject}});
   }

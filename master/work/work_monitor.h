@@ -39,9 +39,17 @@ class WorkMonitor {
 
   // Runs until it is cancelled.
   Task<> run();
+  // For each event of an applied op.
+  void note_event(const bus::Event& event) {
+    if (event.kind == "file.complete") refusals_.note_stored(event);
+  }
   // Reflects all ops that are applied.
   const std::vector<Stoppage>& stoppages();
   void note_heard(const WorkSubject& service) { services_.note_heard(service, from_.journal.now()); }
+  void note_worker(const WorkSubject& group, ClientId member) {
+    note_heard(group);
+    from_.groups.note_report({group.inode, group.name}, member);
+  }
   // Returns the op that confirms the events of a code, or retires its services. nullopt: the code reports a condition.
   std::optional<NoteWorkOp> acknowledge(std::string_view code);
 

@@ -36,21 +36,22 @@ Task<bus::Done> WorkReports::set_expected(bus::SetExpected ask, bus::Caller call
 
 Task<bus::Done> WorkReports::report_worker(bus::ReportWorker ask, bus::Caller /*caller*/) {
   co_await check_due_time(ask.due_ms);
+  if (state_.level() < kLevelOfWorkRecords) co_await fail(Code::unknown_kind, "the upgrade is not finalized");
   ServiceChange change{.subject = WorkSubject::group(ask.inode, std::move(ask.group)), .due = ask.due_ms};
   if (!subject_exists(state_, change.subject)) co_return bus::Done{};
   if (std::ranges::count(left_, ask.member) == 0) {
     change.has_presence = true;
     change.presence = WorkService::Presence::running;
-    monitor_.note_heard(change.subject);
+    monitor_.note_worker(change.subject, ask.member);
   }
   co_await record(std::move(change));
   co_return bus::Done{};
 }
 
-Task<> WorkReports::note_leaving(WorkSubject group, ClientId member) {
+Task<> WorkReports::note_leaving(WorkSubject group, ClientId member, bool others_remain) {
   left_.push_back(member);
   if (left_.size() > kLeftMembersKept) left_.pop_front();
-  co_await record({.subject = std::move(group), .has_presence = true});
+  if (!others_remain) co_await record({.subject = std::move(group), .has_presence = true});
 }
 
 Task<bus::ReportWatcher::Reply> WorkReports::report_watcher(bus::ReportWatcher ask, bus::Caller caller) {
@@ -59,9 +60,9 @@ Task<bus::ReportWatcher::Reply> WorkReports::report_watcher(bus::ReportWatcher a
   if (!in_scope(*cursor, scope_of(caller)))
     co_await fail(Code::not_allowed, "cursor {} belongs to another key", ask.name);
   co_await check_due_time(ask.due_ms);
-  (void)co_await normal({.path = {}, .kinds = ask.kinds});
+  bus::EventFilter filter = co_await normal({.path = std::move(ask.path), .kinds = ask.kinds});
   (void)co_await EventPatterns::create(ask.patterns);
-  if (ask.deliveries > bus::ReportWatcher::Deliveries::failing)
+  if (ask.deliveries > bus::ReportWatcher::Deliveries::stopped)
     co_await fail(Code::invalid_argument, "{} is not a state of deliveries", std::to_underlying(ask.deliveries));
   // No kind is that long, so the shortened one matches no event either.
   for (std::string& kind : ask.kinds) kind.resize(std::min(kind.size(), kKindLengthMax));
@@ -70,7 +71,8 @@ Task<bus::ReportWatcher::Reply> WorkReports::report_watcher(bus::ReportWatcher a
                        .deliveries = ask.deliveries,
                        .has_selection = true,
                        .kinds = std::move(ask.kinds),
-                       .patterns = std::move(ask.patterns)};
+                       .patterns = std::move(ask.patterns),
+                       .path = std::move(filter.path)};
   co_await record(std::move(change), ask.dead_letters);
   co_return bus::ReportWatcher::Reply{state_.level() >= kLevelOfWorkRecords};
 }

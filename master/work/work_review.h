@@ -27,6 +27,7 @@ class WorkReview {
   // Whether programs have had the time to start and to do work that is due within `period`. After a power cut, they come
   // up later than the masters.
   bool has_settled(WallMs period) const;
+  bool has_led_for(WallMs period) const { return led_ >= period; }
 
   // `what` continues a sentence that begins with the name of the subject. A subject that was removed is ignored.
   void add(WorkAlarm alarm, const std::string& what, std::int64_t number = 0);

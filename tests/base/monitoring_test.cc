@@ -28,7 +28,7 @@ TEST(SheetText, ANameComesOnceAndLabelsAreUtf8) {
   sheet.counter("b_total", "Second.", Duration(1500ms));
   sheet.gauge("a", {}, false, {{"disk", "\""}});
   EXPECT_EQ(text_of(sheet),
-            "# HELP a First.\n# TYPE a gauge\na{disk=\"caf\xef\xbf\xbd\"} 1\na{disk=\"\\\"\"} 0\n"
+            "# HELP a First.\n# TYPE a gauge\na{disk=\"caf\\\\xe9\"} 1\na{disk=\"\\\"\"} 0\n"
             "# HELP b_total Second.\n# TYPE b_total counter\nb_total 1.5\n");
 }
 

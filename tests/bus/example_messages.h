@@ -805,7 +805,7 @@ void each_example_message(Visit&& visit) {
   visit("master.set_expected", SetExpected{"/a", 600000});
   visit("group.report", ReportWorker{InodeId{7}, "g", request.client, 900000});
   visit("cursor.report",
-        ReportWatcher{"w", {"file."}, {.match = {"*.jpg"}}, 900000, ReportWatcher::Deliveries::failing, 2});
+        ReportWatcher{"w", {"file."}, {.match = {"*.jpg"}}, 900000, ReportWatcher::Deliveries::failing, 2, "/a"});
   visit("cursor.report.reply", ReportWatcher::Reply{true});
   visit("cursor.list.lags", ListCursors{.with_lags = true});
   visit("cursor.list.lags.reply",

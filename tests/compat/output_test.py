@@ -19,6 +19,7 @@ repair pause | status | health | df | version | server ls | server info SERVER |
 ls / | tree / | find /tree | stat /tree | du /tree | checksum /big | getpolicy /tree/a | test -e /big
 chunk ls /big | chunk info HANDLE | chunk verify /big | lease ls | why chunk HANDLE | why server SERVER
 upgrade finalize | health mute GFS_FEW_SERVERS 1h | health | health unmute GFS_FEW_SERVERS
+health ack GFS_DEAD_LETTERS
 top --every 2s | log level | support -f FILE
 mkdir /made | put FILE /made/file | get -f /made/file FILE | cp /made/file /made/copy | mv /made/copy /made/moved
 append /made/file | rappend /made/log | records /made/log | consume /made/log -n 1 | group ls

@@ -172,6 +172,15 @@ class RollingUpgrade(unittest.TestCase):
         for name, application in self.applications.items():
             self.check_files_of(name, application.rounds)
         self.wait_healthy()
+        self.check_that_an_old_master_gets_no_vote()
+
+    def check_that_an_old_master_gets_no_vote(self):
+        """The last checkpoint is from before `upgrade finalize`, so the old master can catch up."""
+        spare = use("released", self.cluster.new_master("spare"))
+        spare.start(self.cluster.join_options("master", "spare"))
+        wait_for("the diagnosis", lambda: b"too old" in self.cluster.cli("health").stdout)
+        self.assertEqual([row["role"] for row in self.cluster.master_rows() if row["address"] == spare.address],
+                         ["learner"])
 
 
 if __name__ == "__main__":

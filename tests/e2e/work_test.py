@@ -1,7 +1,9 @@
-"""The commands behind the warnings about work, and times with zones. The simulator tests the long waits."""
+"""The commands behind the warnings about work, times with zones, and a cloned master. The simulator tests the
+long waits."""
 
 import json
 import os
+import shutil
 import signal
 from unittest import mock
 
@@ -83,7 +85,23 @@ class Work(ClusterTest):
             self.assertIn("2026-11-24 18:30 in your time zone", warning)
         with mock.patch.dict(os.environ, TZ="UTC"):
             self.assertEqual(touch("2026-11-24T10:30"), (1795516200, ""))
-        self.assertEqual(self.cli("touch", "-d", "2026-11-24T10:30+25:00", "/file", check=False).returncode, 2)
+        for time in ("2026-11-24T10:30+25:00", "2026-02-31T10:30Z", "27-01-06T10:00Z"):
+            self.assertEqual(self.cli("touch", "-d", time, "/file", check=False).returncode, 2, time)
+
+
+class Clone(ClusterTest):
+    masters = 3
+    chunkservers = 1
+    keys = True
+
+    def test_a_cloned_master_is_reported(self):
+        follower = next(master for master in self.cluster.masters if master is not self.cluster.leader())
+        follower.kill()
+        clone = self.cluster.new_master("clone")
+        shutil.copytree(follower.directory, clone.directory)
+        follower.start()
+        clone.start()
+        wait_for("the warning", lambda: b"GFS_MASTERS_DUPLICATED" in self.cluster.cli("health").stdout)
 
 
 if __name__ == "__main__":

@@ -257,7 +257,7 @@ TEST_F(RemovalProof, AnOrdinaryRemovalStopsNoWriter) {
 // The leader dies at each moment between the acknowledgement and the removal.
 TEST_F(RemovalProof, AnElectionFailsOnlyTheWritersOfRemovedFiles) {
   int removed = 0, kept = 0;
-  for (Duration delay{}; removed < 2; delay += 300us) {
+  for (Duration delay{}; removed < 2; delay += 150us) {
     const std::string name = fmt::format("log{}", to_us(delay));
     UnclaimedWriter writer = store(name);
     ASSERT_TRUE(run(writer.append("!")));

@@ -119,7 +119,7 @@ TEST_F(WorkAlarms, RefusalsRaiseAnAlarmThatOnlyRoomOrANewFileEnds) {
   refuse(2);
   EXPECT_EQ(findings(), "");
   refuse(1);
-  EXPECT_EQ(findings(), "/a refuses writes, because it has 600 B of a quota of 1000 B\n");
+  EXPECT_EQ(findings(), "/a refuses writes, because it has 600 B of a quota of 1000 B, and a write needs 500 B\n");
   elect();
   EXPECT_THAT(alerts_within(5min), ElementsAre("GFS_QUOTA_EXCEEDED /a"));
   ASSERT_TRUE(put("/a/small"));
@@ -141,6 +141,26 @@ TEST_F(WorkAlarms, AnAppendDoesNotHideRefusals) {
   };
   EXPECT_TRUE(is_reported());
   const ScopedMutant bug("any_write_ends_refusals");
+  EXPECT_FALSE(is_reported());
+}
+
+TEST_F(WorkAlarms, AWriterThatRemovesItsPartialFileIsStillRefused) {
+  set_quota("/a", 1000);
+  const auto is_reported = [this] {
+    for (int i = 0; i < 4; ++i, world.run_for(16s)) {
+      const std::shared_ptr<client::File> file =
+          run(admin().open("/a/.partial", client::Filesystem::Open::create_new)).value();
+      EXPECT_TRUE(run(file->write(0, Bytes::of(std::string(2000, 'x')))) && run(file->sync()));
+      EXPECT_FALSE(run(file->write(64 << 20, Bytes::of(std::string("x")))) && run(file->sync()));
+      (void)run(file->close());
+      EXPECT_TRUE(run(admin().remove("/a/.partial")));
+    }
+    return !findings().empty();
+  };
+  EXPECT_TRUE(is_reported());
+  ASSERT_TRUE(put("/a/small"));
+  EXPECT_EQ(findings(), "");
+  const ScopedMutant bug("cleanup_ends_refusals");
   EXPECT_FALSE(is_reported());
 }
 
@@ -233,6 +253,20 @@ TEST_F(WorkAlarms, OnlyAWorkerThatVanishesHasDied) {
   EXPECT_THAT(alerts_within(10min), IsEmpty());
   ASSERT_TRUE(run(admin().acknowledge("GFS_SERVICE_DIED")));
   EXPECT_THAT(alerts_within(10min), ElementsAre("-group g on /b"));
+}
+
+TEST_F(WorkAlarms, ACleanStopCoversAnEarlierWorkerButNotAnotherOne) {
+  start_worker("/a");
+  start_worker("/a");  // the first one vanishes
+  stop_worker();
+  start_worker("/b");
+  {
+    client::JobFeed second(admin(), "/b", {.group = "g"});
+    ASSERT_TRUE(run(second.begin()));
+    world.run_for(1s);
+    stop_worker();
+  }
+  EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /b"));
 }
 
 TEST_F(WorkAlarms, OnlyANewGatewayThatVanishesHasDied) {
@@ -353,7 +387,7 @@ TEST_F(WorkAlarms, ACursorLagsOnlyByItsOwnEvents) {
 
 TEST_F(WorkAlarms, AFailingWatcherIsReportedUntilItDeliversOrIsRemoved) {
   client::Subscriber watcher(admin(), {.cursor = "w"});
-  ASSERT_TRUE(run(watcher.next(0s)) && run(watcher.report(Deliveries::failing)));
+  ASSERT_TRUE(run(watcher.next(0s)) && put("/a/file") && run(watcher.report(Deliveries::failing)));
   client::Subscriber restarted(admin(), {.cursor = "w"});
   ASSERT_TRUE(run(restarted.next(0s)));
   EXPECT_TRUE(cursor().failing);
@@ -366,6 +400,57 @@ TEST_F(WorkAlarms, AFailingWatcherIsReportedUntilItDeliversOrIsRemoved) {
   EXPECT_EQ(findings(), "the cursor w has 2 new dead letters\n");
   ASSERT_TRUE(run(admin().remove_cursor("w")));
   EXPECT_EQ(findings(), "");
+}
+
+TEST_F(WorkAlarms, ACleanStopEndsFailuresOnlyWithoutADueTime) {
+  for (const std::int64_t due_ms : {0, 900'000}) {
+    client::Subscriber watcher(admin(), {.cursor = "w", .due_ms = due_ms});
+    ASSERT_TRUE(run(watcher.next(0s)) && put(fmt::format("/a/{}", due_ms)));
+    ASSERT_TRUE(run(watcher.report(Deliveries::failing)) && run(watcher.report(Deliveries::stopped)));
+    EXPECT_EQ(cursor().failing, due_ms > 0);
+  }
+}
+
+TEST_F(WorkAlarms, ACursorNeverCountsTheEventsOfAnotherPath) {
+  client::Subscriber spy(limited_to("/a"), {.filter = {.path = "/b"}, .cursor = "w"});
+  EXPECT_FALSE(run(spy.next(0s)));
+  ASSERT_TRUE(put("/b/secret"));
+  EXPECT_EQ(cursor().waiting, 0);
+  ASSERT_TRUE(run(admin().remove_cursor("w")));
+
+  client::Subscriber watcher(admin(), {.filter = {.path = "/a"}, .cursor = "w"});
+  ASSERT_TRUE(run(watcher.next(0s)));
+  ASSERT_TRUE(run(scene.ask_master(bus::SetCursor{.name = "w", .from = bus::ReadFrom::now})));
+  ASSERT_TRUE(put("/b/other"));
+  EXPECT_EQ(cursor().waiting, 0);
+}
+
+TEST_F(WorkAlarms, ARefusedSourceIsNotSilentAndNoNeighbourClearsItsAlarm) {
+  set_quota("/", 1000);
+  expect_writes("/a", 40s);
+  client::Filesystem& neighbour = limited_to("/b");
+  for (int i = 0; i < 4; ++i, world.run_for(25s)) {
+    ASSERT_FALSE(put("/a/photo", 2000));
+    ASSERT_TRUE(run(store(neighbour, fmt::format("/b/{}", i), 1)));
+  }
+  EXPECT_THAT(alerts_within(0s), ElementsAre("GFS_QUOTA_EXCEEDED /"));
+  EXPECT_EQ(run(neighbour.diagnose())->summary,
+            "work outside this key's directory needs attention; all data is readable");
+  set_quota("/", 10'000);
+  EXPECT_EQ(findings(), "");
+}
+
+TEST_F(WorkAlarms, ResolutionsCannotFloodTheAlerts) {
+  client::Filesystem& flooder = limited_to("/a");
+  for (const std::int64_t every_ms : {1000, 0}) {
+    for (int i = 0; i < 20; ++i, world.run_for(every_ms > 0 ? 0s : 3s)) {
+      const std::string path = fmt::format("/a/{}", i);
+      if (every_ms > 0) ASSERT_TRUE(run(flooder.make_directory(path)));
+      ASSERT_TRUE(run(flooder.set_expected({path, every_ms})));
+    }
+    world.run_for(30s);
+  }
+  EXPECT_EQ(std::ranges::count_if(alerts, [](const std::string& one) { return one.starts_with('-'); }), 5);
 }
 
 TEST_F(WorkAlarms, AnIdleSiteWithoutDeadlinesLogsNothing) {

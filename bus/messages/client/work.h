@@ -22,7 +22,8 @@ struct SetExpected {
 };
 
 // A member of a consumer group sends this regularly, and thereby promises to announce its end (WaitForTurn::leaving).
-// It has no effect below log level 9, or if the group does not exist.
+// It has no effect if the group does not exist.
+//   unknown_kind: the log level is below 9
 struct ReportWorker {
   static constexpr std::string_view kind = "group.report";
   static constexpr Roles senders = kWriters;
@@ -42,7 +43,8 @@ struct ReportWatcher {
   static constexpr std::string_view kind = "cursor.report";
   static constexpr Roles senders = kWriters;
   Places places() const { return Places::none(); }
-  enum class Deliveries : std::uint8_t { unknown, working, failing };
+  // `stopped` ends `failing`, unless the cursor has a due time.
+  enum class Deliveries : std::uint8_t { unknown, working, failing, stopped };
   struct Reply {
     bool recorded = false;  // false: the log level is below 9
     GFS_FIELDS(recorded);
@@ -53,7 +55,8 @@ struct ReportWatcher {
   std::int64_t due_ms = kKeepDue;       // GFS_WATCHER_BEHIND is raised if an event waits for longer; 0: no limit
   Deliveries deliveries = Deliveries::unknown;  // `failing` raises that code, too; `unknown` changes nothing
   std::uint32_t dead_letters = 0;               // events that have gone to the dead-letter file since the last report
-  GFS_FIELDS(name, kinds, patterns, due_ms, deliveries, dead_letters);
+  std::string path = {};                        // applies while the cursor belongs to no path
+  GFS_FIELDS(name, kinds, patterns, due_ms, deliveries, dead_letters, path);
 };
 
 }  // namespace gfs::bus

@@ -4,6 +4,8 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <cstdint>
+#include <ctime>
 
 namespace gfs::cli {
 
@@ -14,7 +16,18 @@ std::atomic<bool> second_ignored{false};
 std::atomic<bool> to_end{false};
 static_assert(std::atomic<bool>::is_always_lock_free, "the signal handler uses them");
 
+// timeout(1) sends its signal twice: to the program, and to the process group.
+bool repeats_termination(int signal) {
+  static std::atomic<std::int64_t> last_ms{0};
+  constexpr std::int64_t kSameSignalMs = 100;
+  timespec time{};
+  if (signal != SIGTERM || ::clock_gettime(CLOCK_MONOTONIC, &time) != 0) return false;
+  const std::int64_t now_ms = (std::int64_t{time.tv_sec} * 1000) + (time.tv_nsec / 1'000'000);
+  return now_ms - last_ms.exchange(now_ms) < kSameSignalMs;
+}
+
 void on_interrupt(int signal) {
+  if (repeats_termination(signal)) return;
   const bool ends = signal != SIGINT;
   const bool second = flag.exchange(true) && (!second_ignored || (ends && to_end));
   if (ends) to_end = true;

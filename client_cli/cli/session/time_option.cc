@@ -47,7 +47,10 @@ Result<std::int64_t> parse_time(Session& session, std::string_view option, const
     tm parts{};
     const char* stopped = ::strptime(text.c_str(), format, &parts);
     if (stopped == nullptr) continue;
+    const int day = parts.tm_mday, second = parts.tm_sec;
     const time_t as_utc = ::timegm(&parts);
+    // timegm() turns February 31 into March 3, and strptime() takes "27" for a year.
+    if ((parts.tm_mday != day && second < 60) || text.find('-') < 4) break;
     if (*stopped == 0) {
       warn_if_not_local(session, option, text, as_utc);
       return as_utc;

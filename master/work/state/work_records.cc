@@ -71,10 +71,12 @@ WorkService WorkRecords::changed(const ServiceChange& change, WallMs now) const 
   if (change.due == 0 || change.caught_up) next.first_backlog_since = 0;
   if (change.due >= 0) next.due = change.due;
   using enum bus::ReportWatcher::Deliveries;
-  if (change.deliveries != unknown) next.failing = change.deliveries == failing;
+  if (change.deliveries != unknown && (change.deliveries != stopped || next.due == 0))
+    next.failing = change.deliveries == failing;
   if (change.has_selection) {
     next.kinds = change.kinds;
     next.patterns = change.patterns;
+    next.path = change.path;
   }
   return next;
 }

@@ -69,8 +69,9 @@ struct WorkService {
   bool failing = false;
   std::vector<std::string> kinds = {};
   bus::GroupRules patterns = {};
+  std::string path = {};
   bool operator==(const WorkService&) const = default;
-  GFS_FIELDS(presence, missing_since, due, first_backlog_since, failing, kinds, patterns);
+  GFS_FIELDS(presence, missing_since, due, first_backlog_since, failing, kinds, patterns, path);
 };
 
 // Sets some fields of a WorkService. Each has a default that keeps the present value.
@@ -85,8 +86,9 @@ struct ServiceChange {
   bool has_selection = false;
   std::vector<std::string> kinds = {};
   bus::GroupRules patterns = {};
-  GFS_FIELDS(subject, has_presence, presence, missing_since, due, caught_up, deliveries, has_selection, kinds,
-             patterns);
+  std::string path = {};
+  GFS_FIELDS(subject, has_presence, presence, missing_since, due, caught_up, deliveries, has_selection, kinds, patterns,
+             path);
 };
 
 class WorkRecords {

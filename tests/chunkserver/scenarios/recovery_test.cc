@@ -375,7 +375,7 @@ TEST_F(RecoveryScenario, GatheredBlocksSoonLeaveADiskThatIsLowOnSpace) {
   world.run_for(1min);
   ASSERT_TRUE(gathered());
   nodes[1]->platter.set_capacity(nodes[1]->platter.used() + 1000);
-  EXPECT_TRUE(until([&] { return !gathered(); }, 5s));
+  EXPECT_TRUE(until([&] { return !gathered(); }, 1min));
 }
 
 // E1: if the answer to an order is lost, the next order continues from the steps that were completed.

@@ -71,6 +71,7 @@ UNRESTRICTED = [
     Row("rappend {work}/log", r"\A0\n\d+\n\Z", stdin=b"three\nfour\n"),
     Row("setpolicy {work}/log --keep 1d,1GiB"),
     Row("setpolicy {work} --expire 30d,1GiB"),
+    Row("setpolicy {work} --expect 30d"),
     Row("setpolicy {work}/a --ack primary"),
     Row("consume {work}/log --group {n} --count 2", r"\Athree\nfour\n\Z"),
     Row("group rm {work}/log {n}"),
@@ -177,6 +178,7 @@ RESTRICTED = [
     Row("top -n 1 --every 100ms"),
     Row("health mute GFS_SERVERS_LOST 1h"),
     Row("health unmute GFS_SERVERS_LOST"),
+    Row("health ack GFS_DEAD_LETTERS"),
     Row("health test"),
     Row("log level info {up}"),
     Row("support {local}/report.tar", statuses=(PARTLY,)),  # it lacks the machine that is off

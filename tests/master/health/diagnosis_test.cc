@@ -106,6 +106,17 @@ TEST_F(DiagnosisTest, AnOutageDoesNotHideAnotherCause) {
   EXPECT_TRUE(summary().starts_with("too few servers have space"));
 }
 
+TEST_F(DiagnosisTest, AServerThatSaysWhyItIsDownIsNotSentToThePowerCable) {
+  stop_server(0);
+  stop_server(2);
+  facts.servers[0].why_down = "its disk belongs to another server\nOK";
+  stop_master(2);
+  const Diagnosis found = diagnose(facts);
+  EXPECT_TRUE(found.advice.contains("Check the power and the network of pi3.")) << found.advice;
+  EXPECT_FALSE(found.summary.contains('\n'));
+  for (const Diagnosis::Finding& one : found.findings) EXPECT_FALSE(one.text.contains('\n'));
+}
+
 TEST_F(DiagnosisTest, EveryCodeHasWords) {
   for (const bus::HealthCode& one : bus::kHealthCodes) {
     facts.status.codes = {std::string(one.code)};

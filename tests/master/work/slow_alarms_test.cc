@@ -65,6 +65,13 @@ TEST_F(SlowAlarms, SixHoursOfGrowthWarnOfAQuota) {
   EXPECT_EQ(grow(10min, MiB), "");
 }
 
+TEST_F(SlowAlarms, AQuietNightEndsNoForecast) {
+  set_quota("/a", 150 * MiB);
+  EXPECT_NE(grow(7h, MiB), "");
+  EXPECT_NE(grow(12h, 0), "");
+  EXPECT_EQ(grow(13h, 0), "");
+}
+
 TEST_F(SlowAlarms, AnImportRaisesNothing) {
   const auto raises = [this] {
     (void)grow(6h, KiB);

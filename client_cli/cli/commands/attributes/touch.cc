@@ -95,7 +95,7 @@ const Command kTouch{
     .help = "Example: touch -d 2026-11-24T10:30:00Z /logs/today",
     .options = with_request_options(
         {{'c', "no-create", "", "do not create missing files"},
-         {'d', "date", "TIME", "use this time (UTC) instead of now; @N means N seconds since 1970"},
+         {'d', "date", "TIME", "use this time, in UTC unless it has an offset; @N is N seconds since 1970"},
          {'r', "reference", "PATH", "use the modification time of this file"}}),
     .arguments_min = 1,
     .arguments_max = kManyArguments,

@@ -244,6 +244,10 @@ Result<int> run_watch(Session& session, const Arguments& arguments) {
   if (!due) return fail(Error(due.error()));
   if (arguments.has("due") && wanted.cursor.empty()) return fail(Code::invalid_argument, "--due: only with --name");
   wanted.due_ms = *due;
+  if (*due > 0)
+    wanted.on_unrecorded = [&session] {
+      session.warn("--due has no effect with a reader's key, or until the cluster's upgrade is finalized");
+    };
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   if (Result<> read = read_start(watching, arguments.value("from", "now")); !read) return fail(std::move(read));
@@ -261,8 +265,7 @@ Result<int> run_watch(Session& session, const Arguments& arguments) {
     watched = watch(watching, service, *count);
   }
   if (watching.subscriber) {
-    if (watching.health.deliveries() == WatcherHealth::Deliveries::failing)
-      watching.health.note_success();  // it has ended
+    if (watched || watched.error().code == Code::cancelled) watching.health.note_clean_stop();
     (void)session.run_to_end<void>([&watching](Filesystem&) { return acknowledge(watching); });
     (void)session.run_to_end<void>([&watching](Filesystem&) { return drop(watching); });
   }

@@ -28,6 +28,9 @@ class WatcherHealth {
   void note_idle() {
     if (failures_ == 0) deliveries_ = Deliveries::working;
   }
+  void note_clean_stop() {
+    if (deliveries_ != Deliveries::working && failures_ > 0) deliveries_ = Deliveries::stopped;
+  }
   void note_dead_letter() {
     ++dead_letters_;
     note_success();  // nothing waits, and the dead letter has its own alarm

@@ -105,7 +105,7 @@ Result<> check_alone(const Arguments& arguments, std::string_view option) {
 }
 
 Result<int> set_expected(Session& session, const Arguments& arguments) {
-  const Result<std::int64_t> every = parse_period(arguments, "expect");
+  const Result<std::int64_t> every = arguments.value("expect") == "inherit" ? 0 : parse_period(arguments, "expect");
   if (!every) return fail(Error(every.error()));
   const Result<std::string> path = followed_path(session, arguments[0], true);
   if (!path) return fail(Error(path.error()));

@@ -57,8 +57,8 @@ const Command kTrashRestore{
         "An empty directory is chosen only if no other kind of item has the path.\n"
         "-r restores all items at or below PATH. --since restores those that were removed\n"
         "or replaced since TIME, as they were at that time. TIME is an age such as 2h, or\n"
-        "a UTC time such as 2026-11-24T03:00. Both skip paths that exist, unless -f is\n"
-        "given, which moves the current entries to the trash.\n"
+        "a time such as 2026-11-24T03:00+01:00, which is UTC without an offset. Both skip\n"
+        "paths that exist, unless -f is given, which moves those to the trash.\n"
         "Files that would expire immediately under `--expire SIZE` stay in the trash.\n"
         "Example: trash restore /logs/today /logs/today.restored\n"
         "Example: trash restore -f --since 2h /photos",
