@@ -44,7 +44,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=300)
     options = parser.parse_args()
     with contextlib.ExitStack() as stack:
-        leaders = {}
+        leaders: dict[str, harness.Daemon] = {}
         for programs in (harness.BIN, *options.others):
             with mock.patch.object(harness, "BIN", programs):
                 cluster = stack.enter_context(contextlib.closing(harness.Cluster(masters=3, keys=True)))

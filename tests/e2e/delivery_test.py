@@ -214,7 +214,8 @@ class Mqtt(DeliveryTest):
         self.assertIn("host name", self.failure("--to", f"mqtts://127.0.0.1:{misnamed}/allowed", "--to-ca", other[0]))
         self.assertIn("refused the connection", self.failure("--to", f"{url}/allowed", *trust, *wrong))
         # With TLS, Mosquitto 2.0 often closes the connection instead of sending its refusal.
-        wait_for("a refusal", lambda: "refused the message" in self.failure("--to", f"{url}/forbidden", *trust, *secret))
+        wait_for("a refusal",
+                 lambda: "refused the message" in self.failure("--to", f"{url}/forbidden", *trust, *secret))
         self.cli(*self.watch("--to", f"{url}/allowed", *trust, *secret))
         self.assertEqual(len(wait_for("the event", lambda: broker.received("allowed/file.complete"))), 1)
 

@@ -116,10 +116,11 @@ def disturb(site: BareSite, programs: Programs, dice: random.Random, until: floa
         stop_or_start_bystanders()
         for event in dice.sample(events, len(events)):
             yield from wait(dice.uniform(120, 180))
-            if time.monotonic() < until:
-                note(event.__name__.replace("_", " "))
-                event()
-                site.wait_for_voters(len(site.machines))
+            if time.monotonic() >= until:
+                return
+            note(event.__name__.replace("_", " "))
+            event()
+            site.wait_for_voters(len(site.machines))
 
 
 def run(site: BareSite, options: argparse.Namespace) -> None:
