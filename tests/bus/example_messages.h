@@ -798,8 +798,8 @@ void each_example_message(Visit&& visit) {
   visit("server.await_marker.reply", AwaitMarker::Reply{true});
   const std::string live = "00000000000000a1-7";
   visit("events.live_event", Event{.kind = "server.suspect", .server = server, .machine = "pi1", .id = live});
-  visit("events.read_live", ReadEvents{.after = position, .wait_ms = 0, .live = live});
-  visit("events.read_live.reply", ReadEvents::Reply{position, {1, 12, 0}, {1, 950, 0}, 4, 0, {}, live, 1});
+  visit("events.read.live", ReadEvents{.after = position, .wait_ms = 0, .live = live});
+  visit("events.read.live.reply", ReadEvents::Reply{position, {1, 12, 0}, {1, 950, 0}, 4, 0, {}, live, 1});
   visit("server.await_growth", AwaitGrowth{7, {handle}, 2000});
   visit("server.await_growth.reply", AwaitGrowth::Reply{8, {{handle, version, 5000, true}}});
   visit("master.set_expected", SetExpected{"/a", 600000});
