@@ -10,11 +10,11 @@
 #include "base/database_files.h"
 #include "base/units.h"
 #include "client_cli/cli/commands/trash/selection.h"
-#include "client_cli/cli/commands/trash/trashed_databases.h"
 #include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/trash/trashed_databases.h"
 
 namespace gfs::cli {
 
@@ -89,7 +89,7 @@ Task<Moved> restore_one(Filesystem& filesystem, ChosenItem* chosen, bool replace
     chosen->outdated = true;  // the journals there are those of the tree
   }
   replace = replace && !chosen->is_superseded;
-  const std::vector<std::string> journals = co_await later_companions(filesystem, *chosen, replace);
+  const std::vector<std::string> journals = co_await client::later_companions(filesystem, *chosen, replace);
   Result<FileInfo> restored = fail(Code::already_exists, "a journal is in the way");
   if (journals.empty()) restored = co_await filesystem.restore_trash(chosen->item, chosen->path, true).outcome();
   if (!restored && !replace && restored.error().code == Code::not_a_directory) co_return Moved{.files = 0};
@@ -113,7 +113,7 @@ Task<Moved> restore_companion(Filesystem& filesystem, ChosenItem* chosen, const 
   if (!co_await filesystem.exists(database)) {
     if (main != nullptr) co_await fail(Code::refused, "{} stays in the trash with its database", chosen->path);
   } else if (!chosen->fits || (main != nullptr ? !main->is_back : co_await filesystem.exists(chosen->path))) {
-    chosen->misfit = co_await is_database_file(filesystem, database);
+    chosen->misfit = co_await client::is_database_file(filesystem, database);
     if (chosen->misfit) co_return Moved{.files = 0};
   }
   co_return co_await restore_one(filesystem, chosen, replace);

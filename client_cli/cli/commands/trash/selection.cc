@@ -4,9 +4,9 @@
 #include <set>
 
 #include "base/database_files.h"
-#include "client_cli/cli/commands/trash/trashed_databases.h"
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/client/transfer/paths.h"
+#include "client_cli/client/trash/trashed_databases.h"
 
 namespace gfs::cli {
 
@@ -61,7 +61,7 @@ ChosenItem choose_latest(const std::vector<TrashItem>& items) {
 
 void pair_with_database(ChosenItem& chosen, const ChosenItem& database, std::vector<TrashItem> items) {
   std::erase_if(items, was_undeleted);
-  const TrashItem* own = companion_among(database, items);
+  const TrashItem* own = client::companion_among(database, items);
   if (own != nullptr) static_cast<TrashItem&>(chosen) = *own;
   chosen.fits = own != nullptr;
   chosen.is_undone = chosen.is_undone && !chosen.fits;
@@ -72,7 +72,7 @@ void pair_with_returned(ChosenItem& chosen, const TrashItem& database, std::vect
   if (database.outdated || chosen.is_undone || chosen.is_superseded) return;
   std::erase_if(items,
                 [&](const TrashItem& one) { return was_undeleted(one) || one.changed_ms > database.removed_ms; });
-  const TrashItem* own = companion_among(database, items);
+  const TrashItem* own = client::companion_among(database, items);
   if (own == nullptr) return;
   static_cast<TrashItem&>(chosen) = *own;
   chosen.fits = chosen.is_left_behind = true;

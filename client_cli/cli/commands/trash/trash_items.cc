@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/text.h"
+#include "client_cli/client/trash/trashed_databases.h"
 
 namespace gfs::cli {
 
@@ -85,6 +86,14 @@ Result<> restore_parents(Session& session, const std::string& path) {
     if (!restored && restored.error().code != Code::already_exists) return fail(restored.error());
   }
   return walked;
+}
+
+Result<> restore_companions(Session& session, const TrashItem& database, const std::string& target) {
+  const auto warnings = session.run<std::vector<std::string>>(
+      [&](Filesystem& filesystem) { return client::restore_companions(filesystem, database, target); });
+  if (!warnings) return fail(warnings.error());
+  for (const std::string& warning : *warnings) session.warn(warning);
+  return {};
 }
 
 bool is_at_or_below(std::string_view path, std::string_view root) {

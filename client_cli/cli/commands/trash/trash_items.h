@@ -31,6 +31,8 @@ Result<TrashItem> find_in_trash(Session& session, const std::string& text, bool 
 Result<> warn_of_enclosing_tree(Session& session, const std::string& path);
 // Restores the missing directories above a path that the trash has as empty items, with their policies and modes.
 Result<> restore_parents(Session& session, const std::string& path);
+// Runs client::restore_companions(), and prints its warnings.
+Result<> restore_companions(Session& session, const TrashItem& database, const std::string& target);
 
 // Whether `path` is `root` or below it.
 bool is_at_or_below(std::string_view path, std::string_view root);

@@ -1,10 +1,10 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/trash/restore_many.h"
 #include "client_cli/cli/commands/trash/trash_items.h"
-#include "client_cli/cli/commands/trash/trashed_databases.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
+#include "client_cli/client/trash/trashed_databases.h"
 
 namespace gfs::cli {
 
@@ -26,7 +26,7 @@ Result<int> run_trash_restore(Session& session, const Arguments& arguments) {
   const bool parents = arguments.has("parents");
   if (*target == item->path) {
     const auto journals = session.run<std::vector<std::string>>(
-        [&](Filesystem& filesystem) { return later_companions(filesystem, *item, false); });
+        [&](Filesystem& filesystem) { return client::later_companions(filesystem, *item, false); });
     if (!journals) return fail(journals.error());
     if (Result<> above = parents ? restore_parents(session, *target) : Result<>(); !above)
       return fail(std::move(above));

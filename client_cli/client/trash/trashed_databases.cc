@@ -1,4 +1,4 @@
-#include "client_cli/cli/commands/trash/trashed_databases.h"
+#include "client_cli/client/trash/trashed_databases.h"
 
 #include <cstdlib>
 #include <map>
@@ -6,12 +6,27 @@
 #include "base/database_files.h"
 #include "client_cli/client/mirror/copy/database_copy.h"
 
-namespace gfs::cli {
+namespace gfs::client {
 
 namespace {
 
 // A program that has both files open may write to them after one command has removed them.
 constexpr std::int64_t kOneCommandMs = 1000;
+
+// By the suffix that a companion adds to the name of its database.
+Task<std::map<std::string, std::vector<TrashItem>>> trashed_companions(Filesystem& filesystem, std::string database) {
+  std::map<std::string, std::vector<TrashItem>> found;
+  for (TrashItem after;;) {
+    const bus::ListTrash::Reply page = co_await filesystem.trash_page(after, true);
+    for (const TrashItem& item : page.items) {
+      if (item.until_ms > page.now_ms && main_file_of(item.path) == database)
+        found[item.path.substr(database.size())].push_back(item);
+    }
+    if (!page.more || page.items.empty()) co_return found;
+    if (page.items.back().item == after.item) co_await fail(Code::malformed, "the master repeats a page of the trash");
+    after = page.items.back();
+  }
+}
 
 }  // namespace
 
@@ -53,34 +68,25 @@ const TrashItem* companion_among(const TrashItem& database, std::span<const Tras
   return nearest;
 }
 
-Result<> restore_companions(Session& session, const TrashItem& database, const std::string& target) {
-  if (database.type != FileType::file) return {};
-  std::map<std::string, std::vector<TrashItem>> by_target;
-  Result<> walked = walk_trash(session, true, [&](const TrashItem& item, std::int64_t now_ms, std::int64_t) {
-    if (item.until_ms > now_ms && main_file_of(item.path) == database.path)
-      by_target[target + item.path.substr(database.path.size())].push_back(item);
-    return true;
-  });
-  if (!walked || by_target.empty()) return walked;
-  const Result<bool> is_database =
-      session.run<bool>([&](Filesystem& filesystem) { return is_database_file(filesystem, target); });
-  if (!is_database) return fail(is_database.error());
-  if (!*is_database) return {};
-  for (const auto& [path, candidates] : by_target) {
+Task<std::vector<std::string>> restore_companions(Filesystem& filesystem, TrashItem database, std::string target) {
+  std::vector<std::string> warnings;
+  if (database.type != FileType::file) co_return warnings;
+  const auto by_suffix = co_await trashed_companions(filesystem, database.path);
+  if (by_suffix.empty() || !co_await is_database_file(filesystem, target)) co_return warnings;
+  for (const auto& [suffix, candidates] : by_suffix) {
     const TrashItem* companion = companion_among(database, candidates);
     if (companion == nullptr) {
-      session.warn(
+      warnings.push_back(
           fmt::format("{} stays in the trash, because it was not removed with its database", candidates.front().path));
       continue;
     }
-    const Result<FileInfo> restored = session.run<FileInfo>(
-        [&](Filesystem& filesystem) { return filesystem.restore_trash(companion->item, path, false); });
+    const Result<FileInfo> restored = co_await filesystem.restore_trash(companion->item, target + suffix).outcome();
     if (!restored) {
-      return fail(restored.error().code, "the database {} was restored, but its journal {} was not: {}", target,
-                  item_text(companion->item), restored.error().message);
+      co_await fail(restored.error().code, "the database {} was restored, but its journal @{:x} was not: {}", target,
+                    companion->item.value, restored.error().message);
     }
   }
-  return {};
+  co_return warnings;
 }
 
-}  // namespace gfs::cli
+}  // namespace gfs::client

@@ -4,9 +4,11 @@
 
 #include <span>
 
-#include "client_cli/cli/commands/trash/trash_items.h"
+#include "client_cli/client/filesystem.h"
 
-namespace gfs::cli {
+namespace gfs::client {
+
+using TrashItem = bus::ListTrash::Item;
 
 // Whether the file at this path has the header of a database.
 Task<bool> is_database_file(Filesystem& filesystem, std::string path);
@@ -18,7 +20,7 @@ Task<std::vector<std::string>> later_companions(Filesystem& filesystem, TrashIte
 // Returns the item that was the database's companion when the database was removed, or null. All candidates have one path.
 const TrashItem* companion_among(const TrashItem& database, std::span<const TrashItem> candidates);
 
-// If the item that was restored to `target` is a database, this restores its companions beside it.
-Result<> restore_companions(Session& session, const TrashItem& database, const std::string& target);
+// If the item that was restored to `target` is a database, this restores its companions beside it. Returns warnings.
+Task<std::vector<std::string>> restore_companions(Filesystem& filesystem, TrashItem database, std::string target);
 
-}  // namespace gfs::cli
+}  // namespace gfs::client
