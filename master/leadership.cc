@@ -164,7 +164,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       page_(executor_, state_,
             {overview_,
              {mounts_.sessions, scheduler_, groups_.monitor(), events_, gateways_, state_.work()},
-             {state_, admin_, policies_},
+             {state_, admin_, policies_, gateways_},
              [this]() -> Result<> {
                if (replica_.group->current()) return check_serving();
                return fail(Code::unavailable, "no majority of the masters answers the leader");

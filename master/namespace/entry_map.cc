@@ -173,6 +173,20 @@ void EntryMap::walk_from(InodeId directory, std::string_view after, const Visit&
   }
 }
 
+void EntryMap::walk_back(InodeId directory, std::string_view before, const Visit& visit) const {
+  const Key key = before.empty() ? Key{InodeId{directory.value + 1}, {}} : Key{directory, before};
+  std::vector<Record> records;
+  for (auto page = std::make_reverse_iterator(pages_.upper_bound(key)); page != pages_.rend(); ++page) {
+    const std::string& bytes = *page->second.bytes;
+    for (std::size_t offset = 0, end = spot(bytes, key).offset; offset < end; offset = records.back().end)
+      records.push_back(record_at(bytes, offset));
+    for (; !records.empty(); records.pop_back()) {
+      const Record& last = records.back();
+      if (last.key.directory != directory || !visit(directory, last.key.name, last.inode)) return;
+    }
+  }
+}
+
 void EntryMap::walk_all(const Visit& visit) const {
   for (const auto& [border, page] : pages_) {
     for (std::size_t offset = 0; offset < page.bytes->size();) {

@@ -51,6 +51,8 @@ class EntryMap {
   void walk(InodeId directory, std::string_view after, const Visit& visit) const;
   // The same, but continues with the directories that follow.
   void walk_from(InodeId directory, std::string_view after, const Visit& visit) const;
+  // The directory's entries in reverse order, starting before the given name ("" is after all names).
+  void walk_back(InodeId directory, std::string_view before, const Visit& visit) const;
   void walk_all(const Visit& visit) const;
 
   std::size_t size() const { return size_; }

@@ -102,6 +102,11 @@ void Namespace::list(InodeId directory, std::string_view after, const Visit& vis
                 [&](InodeId, std::string_view name, InodeId inode) { return visit(name, resolve(inode)); });
 }
 
+void Namespace::list_back(InodeId directory, std::string_view before, const Visit& visit) const {
+  entries_.walk_back(directory, before,
+                     [&](InodeId, std::string_view name, InodeId inode) { return visit(name, resolve(inode)); });
+}
+
 Error Namespace::nothing_below(InodeId id, std::string_view path) const {
   const std::string what = inode(id)->type == FileType::link ? "a link to " + links_.find(id) : "a file";
   return {Code::not_a_directory, fmt::format("{} is {}: there is nothing below it", path, what), {}};

@@ -106,6 +106,8 @@ class Namespace {
   // Visits the entries of a directory by name, starting after `after`, until `visit` returns false.
   using Visit = std::function<bool(std::string_view name, InodeId inode)>;
   void list(InodeId directory, std::string_view after, const Visit& visit) const;
+  // The same in reverse order, starting before `before`, or at the end if that is empty.
+  void list_back(InodeId directory, std::string_view before, const Visit& visit) const;
 
   using Place = NamePlace;
   Result<Place> place(std::string_view path) const;

@@ -11,13 +11,16 @@ namespace {
 constexpr std::size_t kGatewaysMax = 64, kGatewayAddressMax = 300, kGatewayVersionMax = 32;
 constexpr Duration kGatewayKept = 1h;
 
+bool is_gateway_address(std::string_view text) {
+  return text.size() <= kGatewayAddressMax && std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+}
+
 }  // namespace
 
 void GatewayReports::serve(bus::Endpoint& endpoint) { endpoint.serve<&GatewayReports::report>(*this); }
 
 Task<bus::Done> GatewayReports::report(bus::ReportGateway ask, bus::Caller caller) {
-  if (ask.address.size() > kGatewayAddressMax ||
-      !std::ranges::all_of(ask.address, [](char c) { return c > ' ' && c <= '~'; }))
+  if (!is_gateway_address(ask.address) || !is_gateway_address(ask.page))
     co_await fail(Code::invalid_argument, "a gateway's address has at most {} printable characters",
                   kGatewayAddressMax);
   (void)co_await split_path(ask.root);
@@ -37,6 +40,16 @@ std::vector<GatewayReports::Gateway> GatewayReports::list() const {
     if (executor_.now() - one.at < kGatewayKept) all.push_back({one.report, executor_.now() - one.at});
   }
   return all;
+}
+
+std::vector<std::string> GatewayReports::pages_for(std::string_view path) const {
+  std::vector<std::string> pages;
+  for (const auto& [report, silent] : list()) {
+    if (!report.page.empty() && to_ms(silent) <= 2 * bus::ReportGateway::kEveryMs &&
+        (report.root == "/" || is_in(report.root, path)))
+      pages.push_back(report.page);
+  }
+  return pages;
 }
 
 void GatewayReports::observe(Sheet& sheet) const {

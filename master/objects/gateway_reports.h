@@ -25,6 +25,8 @@ class GatewayReports {
   Task<bus::Done> report(bus::ReportGateway ask, bus::Caller caller);
   // Those that have reported within the last hour, by address.
   std::vector<Gateway> list() const;
+  // The URLs of the running gateways' pages that show this path.
+  std::vector<std::string> pages_for(std::string_view path) const;
   void observe(Sheet& sheet) const;
 
   // Called for each valid report. May be empty.

@@ -147,6 +147,7 @@ Task<std::string> browse_view(BrowseSources sources, std::string top, std::strin
   BrowseJson json = browsed_inode(sources.state, inode);
   json["top"] = percent_encoded(top);
   json["path"] = percent_encoded(path);
+  json["file_pages"] = sources.gateways.pages_for(path);
   json["policy"] = browsed_policy(policy, path);
   if (const FileType type = names.inode(inode)->type; type == FileType::directory) {
     json.update(browsed_entries(sources.state, inode, from));

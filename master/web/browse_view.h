@@ -1,6 +1,7 @@
 // The web page's file browser: one page of a directory's entries or of a file's chunks, with sizes and policies.
 #pragma once
 
+#include "master/objects/gateway_reports.h"
 #include "master/services/admin_service.h"
 #include "master/services/policy_service.h"
 
@@ -10,6 +11,7 @@ struct BrowseSources {
   const MasterState& state;
   AdminService& admin;
   PolicyService& policies;
+  const GatewayReports& gateways;
 };
 
 // Returns JSON. Names and paths in it are percent-encoded, because they need not be UTF-8. The work is bounded, whatever

@@ -816,6 +816,10 @@ void each_example_message(Visit&& visit) {
   visit("master.diagnose.work.reply",
         Diagnose::Reply{"s", "a", {{"GFS_SOURCE_SILENT", "", "t", "/a"}}, "", {"the mount m"}});
   visit("mount.wait.version", MountWait{.mount = 7, .term = 1, .wait_ms = 0, .version = "0.7.0"});
+  visit("master.list_objects.descending", ListObjects{"/a", "", "c", true, 100, true});
+  visit("master.list_objects.descending.reply", ListObjects::Reply{{}, "b", true});
+  visit("master.report_gateway.page",
+        ReportGateway{"pi1:7590", "/a", 100, 3, 1, 70000, 5000, "0.7.0", false, "https://pi1:7591/"});
 }
 
 }  // namespace gfs::bus

@@ -105,14 +105,19 @@ struct ListObjects {
   };
   struct Reply {
     std::vector<Entry> entries;
-    std::string next;  // `from` for the next page; empty at the end
-    GFS_FIELDS(entries, next);
+    std::string next;         // `from` for the next page; empty at the end
+    bool descending = false;  // as requested. A master before 0.7.0 ignores that request
+    std::size_t unused_fields() const { return descending ? 0 : 1; }
+    GFS_FIELDS(entries, next, descending);
   };
   std::string top, prefix;
   std::string from;      // the lowest key that is wanted
   bool shallow = false;  // every directory beyond the prefix is listed instead of its contents
   std::uint32_t limit = kPageMax;
-  GFS_FIELDS(top, prefix, from, shallow, limit);
+  // Only with `shallow` and without a prefix: lists the names before `from` in reverse order, or all if that is empty.
+  bool descending = false;
+  std::size_t unused_fields() const { return descending ? 0 : 1; }
+  GFS_FIELDS(top, prefix, from, shallow, limit, descending);
 };
 
 // A gateway reports its counters, for the leader's metrics and web page. The report is not logged.
@@ -128,8 +133,10 @@ struct ReportGateway {
   std::uint64_t bytes_received = 0, bytes_sent = 0;
   std::string version = {};  // from 0.7.0 on. Such a gateway sets `stopping` in its last report
   bool stopping = false;
-  std::size_t unused_fields() const { return version.empty() ? 2 : 0; }
-  GFS_FIELDS(address, root, requests, client_errors, server_errors, bytes_received, bytes_sent, version, stopping);
+  std::string page = {};  // the URL of its page for files
+  std::size_t unused_fields() const { return !page.empty() ? 0 : version.empty() ? 3 : 1; }
+  GFS_FIELDS(address, root, requests, client_errors, server_errors, bytes_received, bytes_sent, version, stopping,
+             page);
 };
 
 }  // namespace gfs::bus

@@ -68,6 +68,21 @@ class ObjectLister {
     return true;
   }
 
+  void walk_back(InodeId directory) {
+    std::string last;
+    state_.names().list_back(directory, ask_.from, [&](std::string_view name, InodeId inode) {
+      if (is_full()) {
+        page.next = last;
+        return false;
+      }
+      ++examined_;
+      last = name;
+      const bool is_directory = state_.names().inode(inode)->type == FileType::directory;
+      if (!is_own_entry(name)) add(is_directory ? last + '/' : last, inode, is_directory);
+      return true;
+    });
+  }
+
   bus::ListObjects::Reply page;
 
  private:
@@ -103,10 +118,17 @@ Result<InodeId> find_top(const Namespace& names, std::string_view path) {
 Result<bus::ListObjects::Reply> list_objects(const MasterState& state, const bus::ListObjects& ask) {
   if (std::max(ask.prefix.size(), ask.from.size()) > kPathMax)
     return fail(Code::invalid_argument, "a prefix or a marker has at most {} bytes", kPathMax);
+  if (ask.descending && (!ask.shallow || !ask.prefix.empty()))
+    return fail(Code::invalid_argument, "a descending list must be shallow, and cannot have a prefix");
   Result<InodeId> top = find_top(state.names(), ask.top);
   if (!top) return fail(std::move(top));
   ObjectLister lister(state, ask);
-  (void)lister.walk(*top, {});
+  lister.page.descending = ask.descending;
+  if (ask.descending) {
+    lister.walk_back(*top);
+  } else {
+    (void)lister.walk(*top, {});
+  }
   return std::move(lister.page);
 }
 
@@ -115,7 +137,11 @@ Result<bus::ListObjects::Reply> list_own_directory(const MasterState& state, bus
   const std::string name(own.substr(own.rfind('/') + 1)), key = name + "/";
   if (!ask.shallow || join_path(ask.top, name) != own || ask.prefix.contains('/'))
     return fail(Code::not_allowed, "{}: this key is only for what is in {}", ask.top, own);
-  ask.from = std::max(ask.from, key);
+  if (ask.descending) {
+    ask.from = ask.from.empty() ? name + '\0' : std::min(ask.from, name + '\0');
+  } else {
+    ask.from = std::max(ask.from, key);
+  }
   ask.limit = 1;
   Result<bus::ListObjects::Reply> page = list_objects(state, ask);
   if (!page) return page;

@@ -36,6 +36,27 @@ class ObjectsTest : public testing::Test {
   MasterState state;
 };
 
+TEST_F(ObjectsTest, DescendingListsHaveEachNameOnce) {
+  using enum bus::CommitFile::Content;
+  std::vector<std::string> keys;
+  for (int number = 999; number >= 0; --number) {
+    const std::string name = fmt::format("{:04}", number);
+    // The entries of the subdirectories follow those of the bucket in the master's table.
+    ASSERT_TRUE(commit(number % 100 == 0 ? name + "/inner" : name, {.content = empty}).ok());
+    keys.push_back(number % 100 == 0 ? name + "/" : name);
+  }
+  ASSERT_TRUE(commit(".gfs-hidden", {.content = empty}).ok());
+  for (const std::uint32_t limit : {1u, 7u, 1000u})
+    EXPECT_EQ(list({.top = "/bucket", .shallow = true, .limit = limit, .descending = true}), keys);
+  EXPECT_EQ(list({.top = "/bucket", .from = "0002", .shallow = true, .descending = true}),
+            (std::vector<std::string>{"0001", "0000/"}));
+  EXPECT_EQ(list({.top = "/bucket/0500", .shallow = true, .descending = true}), std::vector<std::string>{"inner"});
+  EXPECT_FALSE(list_objects(state, {.top = "/bucket", .descending = true}));
+  const auto own = list_own_directory(state, {.top = "/bucket", .shallow = true, .descending = true}, "/bucket/0500");
+  ASSERT_EQ(own.value().entries.size(), 1u);
+  EXPECT_EQ(own->entries[0].key, "0500/");
+}
+
 TEST_F(ObjectsTest, ListsAgreeWithASortedSet) {
   Random random(1);
   const auto text = [&](std::uint64_t shortest, std::uint64_t longest) {
