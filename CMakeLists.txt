@@ -108,10 +108,15 @@ gfs_layer(gfs_s3_server FOLDER client_cli/s3/server LINK gfs_s3 gfs_embedded gfs
 gfs_layer(gfs_cli_commands FOLDER client_cli/cli LINK gfs_embedded gfs_lib_cli)
 gfs_optimize_less(gfs_cli_commands)
 
-add_custom_command(OUTPUT page.cc DEPENDS master/web/page.html cmake/embed_page.cmake
+add_custom_command(OUTPUT page.cc DEPENDS master/web/page.html base/web/theme.css cmake/embed_page.cmake
   COMMAND ${CMAKE_COMMAND} -DPAGE=${PROJECT_SOURCE_DIR}/master/web/page.html -DSOURCE=page.cc
-    -P ${PROJECT_SOURCE_DIR}/cmake/embed_page.cmake)
+    -DTHEME=${PROJECT_SOURCE_DIR}/base/web/theme.css -P ${PROJECT_SOURCE_DIR}/cmake/embed_page.cmake)
 target_sources(gfs_master PRIVATE ${PROJECT_BINARY_DIR}/page.cc)
+file(GLOB assets CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/client_cli/s3/page/web/* ${PROJECT_SOURCE_DIR}/base/web/*)
+list(JOIN assets "," asset_names)
+add_custom_command(OUTPUT assets.cc DEPENDS ${assets} cmake/embed_assets.cmake VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DFILES=${asset_names} -DSOURCE=assets.cc -P ${PROJECT_SOURCE_DIR}/cmake/embed_assets.cmake)
+target_sources(gfs_s3 PRIVATE ${PROJECT_BINARY_DIR}/assets.cc)
 
 include(cmake/programs.cmake)
 include(cmake/install.cmake)

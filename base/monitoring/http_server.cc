@@ -1,12 +1,10 @@
 #include "base/monitoring/http_server.h"
 
-#include <gnutls/gnutls.h>
 #include <microhttpd.h>
 #include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <mutex>
@@ -15,7 +13,6 @@
 #include <string_view>
 
 #include "base/monitoring/http_socket.h"
-#include "base/monitoring/https_redirect.h"
 #include "base/runtime/task_group.h"
 
 namespace gfs {
@@ -41,30 +38,8 @@ MHD_Result add_query_argument(void* request, MHD_ValueKind, const char* name, st
   return MHD_YES;
 }
 
-// Reads for GnuTLS, which begins with the five bytes of a record's header. If those are the start of a plain HTTP
-// request, this answers the request and lets the handshake fail.
-ssize_t read_tls(gnutls_transport_ptr_t transport, void* data, std::size_t size) {
-  const auto socket = static_cast<int>(reinterpret_cast<std::intptr_t>(transport));
-  const ssize_t count = ::recv(socket, data, size, 0);
-  if (count <= 0) return count;
-  const std::string_view start(static_cast<const char*>(data), static_cast<std::size_t>(count));
-  if (start != "GET /" && start != "HEAD " && start != "POST ") return count;
-  std::string request(start);
-  std::array<char, 4096> piece{};
-  for (ssize_t more = 0;
-       request.size() < kMemory && (more = ::recv(socket, piece.data(), piece.size(), MSG_DONTWAIT)) > 0;)
-    request.append(piece.data(), static_cast<std::size_t>(more));
-  const std::string response = https_redirect(request);
-  (void)::send(socket, response.data(), response.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-  (void)::shutdown(socket, SHUT_WR);
-  errno = ECONNRESET;
-  return -1;
-}
-
 void on_tls_connection(void*, MHD_Connection* connection, void**, MHD_ConnectionNotificationCode event) {
-  if (event != MHD_CONNECTION_NOTIFY_STARTED) return;
-  const MHD_ConnectionInfo* info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
-  if (info != nullptr) gnutls_transport_set_pull_function(static_cast<gnutls_session_t>(info->tls_session), &read_tls);
+  if (event == MHD_CONNECTION_NOTIFY_STARTED) redirect_plain_http(connection);
 }
 
 // The state of one request, from its headers until it completes.

@@ -1,15 +1,46 @@
 #include "base/monitoring/http_socket.h"
 
+#include <gnutls/gnutls.h>
+#include <microhttpd.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstring>
 #include <memory>
 
+#include "base/monitoring/https_redirect.h"
+
 namespace gfs {
+
+namespace {
+
+constexpr std::size_t kPlainRequestMax = 64 << 10;
+
+// Reads for GnuTLS, which begins with the five bytes of a record's header. If those are the start of a plain HTTP
+// request, this answers the request and lets the handshake fail.
+ssize_t read_tls(gnutls_transport_ptr_t transport, void* data, std::size_t size) {
+  const auto socket = static_cast<int>(reinterpret_cast<std::intptr_t>(transport));
+  const ssize_t count = ::recv(socket, data, size, 0);
+  if (count <= 0) return count;
+  const std::string_view start(static_cast<const char*>(data), static_cast<std::size_t>(count));
+  if (start != "GET /" && start != "HEAD " && start != "POST ") return count;
+  std::string request(start);
+  std::array<char, 4096> piece{};
+  for (ssize_t more = 0;
+       request.size() < kPlainRequestMax && (more = ::recv(socket, piece.data(), piece.size(), MSG_DONTWAIT)) > 0;)
+    request.append(piece.data(), static_cast<std::size_t>(more));
+  const std::string response = https_redirect(request);
+  (void)::send(socket, response.data(), response.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+  (void)::shutdown(socket, SHUT_WR);
+  errno = ECONNRESET;
+  return -1;
+}
+
+}  // namespace
 
 namespace {
 
@@ -48,6 +79,11 @@ int bound_port(int socket) {
   (void)::getsockname(socket, reinterpret_cast<sockaddr*>(&bound), &size);
   return ntohs(bound.ss_family == AF_INET6 ? reinterpret_cast<sockaddr_in6&>(bound).sin6_port
                                            : reinterpret_cast<sockaddr_in&>(bound).sin_port);
+}
+
+void redirect_plain_http(MHD_Connection* connection) {
+  const MHD_ConnectionInfo* info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
+  if (info != nullptr) gnutls_transport_set_pull_function(static_cast<gnutls_session_t>(info->tls_session), &read_tls);
 }
 
 }  // namespace gfs

@@ -1,5 +1,6 @@
 #include "client_cli/s3/call.h"
 
+#include "client_cli/client/transfer/paths.h"
 #include "client_cli/s3/protocol/text.h"
 
 namespace gfs::s3 {
@@ -10,8 +11,8 @@ Result<std::uint64_t> Call::number(std::string_view name, std::uint64_t otherwis
   return reject(kInvalidArgument, "{} must be a number that is not negative", name);
 }
 
-std::string Call::path_of(std::string_view bucket) const {
-  return fmt::format("{}/{}", without_slash(shared.settings.root), bucket);
+std::string Call::path_of(std::string_view bucket, std::string_view key) const {
+  return transfer::join(transfer::join(root, bucket), without_slash(key));
 }
 
 Task<Object> Call::require_bucket(std::string bucket) {
@@ -26,7 +27,7 @@ Task<Object> Call::require_subject() {
 
 Task<Object> Call::find_object(std::string bucket, std::string key, client::Objects::Use use) {
   if (!check_key(key)) co_return Object();
-  Object found = co_await objects.look(path_of(bucket) + "/" + without_slash(key), use);
+  Object found = co_await objects.look(path_of(bucket, key), use);
   const bool is_object = key.ends_with('/') ? found.kind == Object::Kind::directory && !found.description.empty()
                                             : found.kind == Object::Kind::file;
   co_return is_object ? std::move(found) : Object();

@@ -24,9 +24,9 @@ struct Call {
   std::string_view header(std::string_view name) const { return field(http.headers, name); }
   std::string parameter(std::string_view name) const { return std::string(field(target.query, name)); }
   Result<std::uint64_t> number(std::string_view name, std::uint64_t otherwise) const;
-  std::string path_of(std::string_view bucket) const;
+  std::string path_of(std::string_view bucket, std::string_view key = {}) const;
   std::string bucket_path() const { return path_of(target.bucket); }
-  std::string object_path() const { return bucket_path() + "/" + without_slash(target.key); }
+  std::string object_path() const { return path_of(target.bucket, target.key); }
 
   Task<Object> require_bucket(std::string bucket);
   // The call's object, or its bucket if it has no key.
@@ -41,6 +41,7 @@ struct Call {
   Signer signer;
   std::shared_ptr<client::Filesystem> filesystem;
   client::Objects objects{*filesystem};
+  std::string root = shared.settings.root;
   bool has_public_acl = false;  // known only in requests that concern an ACL
 };
 

@@ -1,14 +1,14 @@
 #include "client_cli/s3/gateway.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 
 #include "base/log.h"
 #include "base/runtime/scoped_timer.h"
 #include "base/runtime/wait_list.h"
 #include "client_cli/s3/forms/form_upload.h"
+#include "client_cli/s3/health_check.h"
 #include "client_cli/s3/multipart/upload.h"
+#include "client_cli/s3/page/page.h"
 #include "client_cli/s3/protocol/text.h"
 #include "client_cli/s3/protocol/xml.h"
 #include "client_cli/s3/routes.h"
@@ -97,11 +97,7 @@ bool allows_origin(const Settings& settings, std::string_view origin) {
 
 // Without signatures, any web page in a browser on this machine could use the gateway.
 Result<> check_local_use(const Settings& settings, const Fields& headers) {
-  const std::string host = host_name(field(headers, "host")), domain = lowercase(settings.domain);
-  in_addr address{};
-  const bool is_local = host == "localhost" || host.contains(':') ||
-                        ::inet_pton(AF_INET, host.c_str(), &address) == 1 ||
-                        (!domain.empty() && ("." + host).ends_with("." + domain));
+  const bool is_local = is_local_host(field(headers, "host"), settings.domain);
   if (is_local && (!headers.contains("origin") || allows_origin(settings, field(headers, "origin")))) return {};
   return reject(
       kAccessDenied,
@@ -180,13 +176,16 @@ Task<HttpResponse> dispatch(Shared& shared, HttpRequest request, std::string id)
 }  // namespace
 
 Gateway::Gateway(Executor& executor, Random& random, Settings settings)
-    : shared_(new Shared{executor, random, std::move(settings)}) {
+    : shared_(new Shared{executor, random, std::move(settings)}),
+      health_(std::make_unique<HealthCheck>(*shared_)),
+      page_(std::make_unique<page::Page>(*shared_)) {
   shared_->counters.root = shared_->settings.root;
 }
 
 Gateway::~Gateway() = default;
 
 Task<HttpResponse> Gateway::handle(HttpRequest request) {
+  if (HealthCheck::is_asked(request)) co_return co_await health_->answer();
   ++shared_->counters.requests;
   const std::string id = hex(shared_->random.next()), origin(field(request.headers, "origin"));
   Result<HttpResponse> result = co_await dispatch(*shared_, std::move(request), id).outcome();
@@ -199,6 +198,10 @@ Task<HttpResponse> Gateway::handle(HttpRequest request) {
     response.headers["access-control-expose-headers"] = "*";
   }
   co_return response;
+}
+
+Task<HttpResponse> Gateway::handle_page(HttpRequest request) {
+  return HealthCheck::is_asked(request) ? health_->answer() : page_->handle(std::move(request));
 }
 
 bus::ReportGateway Gateway::report() const { return shared_->counters; }

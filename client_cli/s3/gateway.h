@@ -26,6 +26,10 @@ struct Settings {
 };
 
 struct Shared;
+class HealthCheck;
+namespace page {
+class Page;
+}
 
 class Gateway {
  public:
@@ -34,11 +38,15 @@ class Gateway {
 
   // Never fails.
   Task<HttpResponse> handle(HttpRequest request);
+  // The same for the port of the page for files.
+  Task<HttpResponse> handle_page(HttpRequest request);
   // The counters, without an address.
   bus::ReportGateway report() const;
 
  private:
   const std::unique_ptr<Shared> shared_;
+  const std::unique_ptr<HealthCheck> health_;
+  const std::unique_ptr<page::Page> page_;
 };
 
 }  // namespace gfs::s3

@@ -89,6 +89,7 @@ gfs_e2e(s3_versions s3/versions)
 gfs_e2e(s3_protocol s3/protocol)
 gfs_e2e(s3_applications s3/applications)
 gfs_e2e(s3_unattended s3/unattended)
+gfs_e2e(s3_page s3/page)  # scripts/campaign runs s3/page_browser_test.py
 gfs_e2e(s3_features s3/features)  # scripts/campaign runs s3/clients_test.py
 
 gfs_e2e(lost_master_backup lost_master/lost_master Backup)

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from harness import SLOW, main, program, wait_for
 from shells import Shell
+from visitor import Visitor
 
 
 class Demo(unittest.TestCase):
@@ -61,6 +62,13 @@ class Demo(unittest.TestCase):
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as reply:
             self.assertIn(b"pi2", reply.read())
         self.assertEqual(demo.quit(), 0)
+
+    def test_the_link_to_the_files_is_signed_in(self):
+        demo = self.demo()
+        demo.run(f"put {__file__} /kept")
+        page, key, secret = re.search(r"(http://127\S+)#key=(\w+)&secret=(\w+)", demo.output()).groups()
+        demo.run("demo stop pi1")
+        self.assertEqual(Visitor(page, (key, secret)).read("/kept"), Path(__file__).read_bytes())
 
     def test_nothing_is_left_however_it_ends(self):
         self.assertEqual(self.demo().quit(), 0)

@@ -41,7 +41,9 @@ class Gateway(Daemon):
         self.home = tempfile.TemporaryDirectory(prefix="gfs-e2e-s3-")
         self.clients = []
         self.certificate = f"{self.home.name}/certificate.pem" if https else None
-        command = ["env", "-i", f"HOME={self.home.name}", program("gfs-s3"), "--listen", "127.0.0.1:0"]
+        command = ["env", "-i", f"HOME={self.home.name}", program("gfs-s3")]
+        if "--listen" not in options:
+            command += ["--listen", "127.0.0.1:0"]
         if cluster:
             command += ["--master", cluster.address, "--key", cluster.key, "--secret", secret_of(cluster)]
         if https:
@@ -56,6 +58,8 @@ class Gateway(Daemon):
         self.wait_until("to listen", lambda: urls() or not self.running(), 30)
         assert self.running(), self.log()
         self.url, = urls()
+        if "--page" in self.arguments:
+            self.page = re.search(r"^Page for files: (\S+)", self.log(), re.MULTILINE)[1]
         self.host = urlsplit(self.url).netloc
         return self
 

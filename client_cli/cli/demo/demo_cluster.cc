@@ -12,6 +12,7 @@
 #include "base/units.h"
 #include "bus/zmq/keys/join_cluster.h"
 #include "client_cli/cli/output/interrupt.h"
+#include "client_cli/client/objects/access_keys.h"
 #include "client_cli/client/operations/invitations.h"
 
 namespace gfs::cli {
@@ -20,6 +21,8 @@ namespace {
 
 constexpr Duration kMachineWait = 60s, kMachinePoll = 20ms, kQueryWait = 1s;
 constexpr int kHttpOffset = 4;
+// The last two ports of the demo, which no daemon uses.
+constexpr int kS3Offset = DemoDirectory::kPorts - 2, kFilePageOffset = DemoDirectory::kPorts - 1;
 
 std::string loopback_address(int port) { return fmt::format("tcp://127.0.0.1:{}", port); }
 
@@ -47,7 +50,8 @@ Result<> DemoCluster::open(const std::string& directory) {
   ::setenv("GFS_KEY", key().c_str(), 1);
   for (const char* name : {"GFS_MASTER", "GFS_SHADOW", "NOTIFY_SOCKET"}) ::unsetenv(name);
   done = directory_.has_cluster() ? restart() : create();
-  return done ? create_page_link() : done;
+  if (done) done = create_page_link();
+  return done ? start_gateway() : done;
 }
 
 Result<> DemoCluster::stop(const std::string& name) {
@@ -133,6 +137,37 @@ Result<> DemoCluster::create_page_link() {
   // The last machine serves it, because users stop the first leader to see a failover.
   page_ = fmt::format("http://127.0.0.1:{}/#token={}", master_port(machines_.back()) + kHttpOffset, token->text());
   return {};
+}
+
+Result<> DemoCluster::start_gateway() {
+  const std::string secret = directory_.path() + "/s3.secret", log = directory_.path() + "/gateway.log";
+  const Result<client::AccessKeys> keys = client::AccessKeys::load_or_create(secret);
+  const Result<std::string> file = find_program("gfs-s3");
+  if (!keys || !file) return fail(keys ? file.error() : keys.error());
+  const client::Invitation user{"demo-files", bus::kClient, 1min};
+  (void)client_->run<bus::RevokeKeys::Reply>(  // the link of an earlier run
+      [&](client::Filesystem& filesystem) { return filesystem.revoke_keys(user.name); });
+  const Result<bus::Token> token = demo_token(*client_, user);
+  if (!token) return fail(token.error());
+  const std::string id = keys->new_id();
+  if (Result<> known = client::register_key_pair(*token, keys->key_pair(id), user.role); !known) return known;
+
+  const auto address = [this](int offset) { return fmt::format("127.0.0.1:{}", directory_.first_port() + offset); };
+  file_page_ = fmt::format("http://{}/#key={}&secret={}", address(kFilePageOffset), id, keys->secret_key(id));
+  Flags words{
+      "gfs-s3", "--root", "/", "--secret", secret, "--listen", address(kS3Offset), "--page", address(kFilePageOffset)};
+  std::error_code missing;
+  std::filesystem::remove(log, missing);
+  Result<> done = gateway_.start({*file, std::move(words), log, directory_.keep_alive()});
+  const auto is_listening = [&] {
+    std::ifstream lines(log);
+    for (std::string line; std::getline(lines, line);) {
+      if (line.starts_with("Page for files")) return true;
+    }
+    return !gateway_.running();
+  };
+  if (done) done = wait_until(machines_.back(), is_listening);
+  return done ? gateway_.check() : done;
 }
 
 Result<> DemoCluster::launch_master(Machine& machine, Flags flags) {

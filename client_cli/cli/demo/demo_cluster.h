@@ -1,4 +1,5 @@
-// DemoCluster: three "machines" on loopback, each a gfs-master and a gfs-chunkserver process, with keys.
+// DemoCluster: three "machines" on loopback, each a gfs-master and a gfs-chunkserver process, with keys. A
+// gateway beside them serves the page for files.
 //
 // The daemons end with this object, or with the thread that uses it. All waits are bounded, and Ctrl-C ends them.
 #pragma once
@@ -28,7 +29,8 @@ class DemoCluster {
 
   const std::string& path() const { return directory_.path(); }
   std::string key() const { return directory_.key(); }
-  const std::string& page() const { return page_; }  // a link that includes a reader's token
+  const std::string& page() const { return page_; }            // a link that includes a reader's token
+  const std::string& file_page() const { return file_page_; }  // a link that includes an access key
 
  private:
   struct Machine {
@@ -43,6 +45,7 @@ class DemoCluster {
   Result<> restart();
   Result<> add(Machine& machine);
   Result<> create_page_link();
+  Result<> start_gateway();
   Result<> launch_master(Machine& machine, Flags flags = {});
   Result<> launch_server(Machine& machine, Flags flags = {});
   Result<> launch(DemoProcess& process, Machine& machine, const std::string& role, int port, Flags flags);
@@ -55,7 +58,8 @@ class DemoCluster {
   DemoDirectory directory_;  // outlives the daemons
   std::array<Machine, 3> machines_{{{"pi1", 0}, {"pi2", 1}, {"pi3", 2}}};
   std::unique_ptr<client::Blocking> client_;
-  std::string page_;
+  DemoProcess gateway_;
+  std::string page_, file_page_;
 };
 
 }  // namespace gfs::cli

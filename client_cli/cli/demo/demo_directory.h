@@ -2,6 +2,7 @@
 //
 //   demo.port    is locked, and contains the first port once the cluster is complete
 //   key          is an admin key that knows all masters
+//   s3.secret    is the secret file of the gateway, which writes gateway.log
 //   pi1/ ...     contain master/, master.log, chunkserver/ and chunkserver.log
 #pragma once
 

@@ -24,6 +24,12 @@ std::string id_characters(const bus::Secret& source, std::size_t count) {
   return text;
 }
 
+std::string secret_text(const bus::Secret& source) {
+  std::string text(2 * kSecretKeyBytes, '\0');
+  sodium_bin2hex(text.data(), text.size() + 1, source.bytes.data(), kSecretKeyBytes);
+  return text;
+}
+
 }  // namespace
 
 std::string AccessKeys::default_path() {
@@ -55,11 +61,9 @@ bool AccessKeys::knows(std::string_view id) const {
   return id == with_check_characters(id.substr(0, kIdPrefix.size() + kIdRandom));
 }
 
-std::string AccessKeys::secret_key(std::string_view id) const {
-  std::string text(2 * kSecretKeyBytes, '\0');
-  sodium_bin2hex(text.data(), text.size() + 1, derive("secret", id).bytes.data(), kSecretKeyBytes);
-  return text;
-}
+std::string AccessKeys::secret_key(std::string_view id) const { return secret_text(derive("secret", id)); }
+
+std::string AccessKeys::page_signature(std::string_view text) const { return secret_text(derive("page", text)); }
 
 bus::KeyPair AccessKeys::key_pair(std::string_view id) const { return bus::KeyPair::from(derive("pair", id)); }
 

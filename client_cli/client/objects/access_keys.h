@@ -31,6 +31,8 @@ class AccessKeys {
   bool knows(std::string_view id) const;
   std::string secret_key(std::string_view id) const;
   bus::KeyPair key_pair(std::string_view id) const;
+  // Signs a session or a link of the gateways' page.
+  std::string page_signature(std::string_view text) const;
 
   // A new name for the key with which gateways read the public bucket at `path`. Uses the system's randomness.
   std::string new_public_name(std::string_view path, InodeId bucket) const;

@@ -18,6 +18,8 @@ Task<typename M::Reply> send_change(Context& context, M ask, std::string what) {
   return context.master.change_aside(std::move(ask), std::move(what), context.deadline());
 }
 
+std::string object_path(const std::string& top, const std::string& key) { return (top == "/" ? "" : top) + "/" + key; }
+
 Object::Kind object_kind(const bus::InodeRecord& record) {
   if (record.type == FileType::directory) return Object::Kind::directory;
   return record.type == FileType::file && record.special == bus::SpecialFile::none ? Object::Kind::file
@@ -95,7 +97,7 @@ Task<> Objects::drop(InodeId inode) {
 }
 
 Task<FileInfo> Objects::commit(bus::CommitFile ask) {
-  return send_change(parts_.context, ask, "create " + ask.top + "/" + ask.key);
+  return send_change(parts_.context, ask, "create " + object_path(ask.top, ask.key));
 }
 
 Task<FileInfo> Objects::commit(bus::CommitFile ask, std::shared_ptr<File> file) {
@@ -109,7 +111,7 @@ Task<FileInfo> Objects::commit(bus::CommitFile ask, std::shared_ptr<File> file) 
 Task<FileInfo> Objects::commit(bus::CommitFile ask, Bytes bytes) {
   if (bytes.empty()) co_return co_await commit(std::move(ask));
   if (std::optional<FileInfo> packed = co_await parts_.packs.store(ask, bytes)) co_return *std::move(packed);
-  const std::shared_ptr<File> file = co_await begin(ask.top + "/" + ask.key, 1h);
+  const std::shared_ptr<File> file = co_await begin(object_path(ask.top, ask.key), 1h);
   Result<> written = co_await file->write(0, std::move(bytes)).outcome();
   Result<FileInfo> made = written ? Result<FileInfo>() : fail(std::move(written));
   if (made) made = co_await commit(std::move(ask), file).outcome();
@@ -118,7 +120,7 @@ Task<FileInfo> Objects::commit(bus::CommitFile ask, Bytes bytes) {
 }
 
 Task<> Objects::remove(bus::RemoveFile ask) {
-  (void)co_await send_change(parts_.context, ask, "remove " + ask.top + "/" + ask.key);
+  (void)co_await send_change(parts_.context, ask, "remove " + object_path(ask.top, ask.key));
 }
 
 Task<> Objects::prepare_root(std::string root) {

@@ -5,6 +5,8 @@
 
 #include "bus/machines.h"
 #include "bus/messages/cluster/chunkserver_master.h"
+#include "bus/security/key_request.h"
+#include "bus/zmq/zmq_bus.h"
 
 namespace gfs::client {
 
@@ -44,6 +46,16 @@ Task<bus::MachineToken> invite_machine(Admin& admin, MachineInvitation invitatio
   Invitation server{invitation.name, bus::kChunkserver, invitation.time};
   token.chunkserver = co_await invite(admin, std::move(server), bus::Secret::random());
   co_return token;
+}
+
+Result<> register_key_pair(const bus::Token& token, const bus::KeyPair& pair, bus::Role role) {
+  EventLoop loop;
+  Random random(Random::seed_from_machine());
+  bus::Keyring guest(bus::guest_key(token));
+  bus::ZmqBus guest_bus(loop, random);
+  guest_bus.use_keys(guest);
+  Result<bus::KeyFile> joined = loop.run(bus::request_key(loop, random, guest_bus, guest, token, pair, role));
+  return joined ? Result<>() : fail(std::move(joined));
 }
 
 }  // namespace gfs::client

@@ -27,4 +27,7 @@ Result<> check_machine_name(const std::string& name);
 // Does not look at the machines that exist.
 Task<bus::MachineToken> invite_machine(Admin& admin, MachineInvitation invitation);
 
+// Uses a token to make a given key pair a key of the cluster. It blocks, and runs its own loop.
+Result<> register_key_pair(const bus::Token& token, const bus::KeyPair& pair, bus::Role role);
+
 }  // namespace gfs::client

@@ -30,6 +30,7 @@ struct HttpRequest {
   std::string target;  // the path and the query, as they were sent
   Fields headers;      // with lowercase names; repeated headers are joined by commas
   Source body;
+  std::string peer;  // identifies the client's address
 };
 
 struct HttpResponse {

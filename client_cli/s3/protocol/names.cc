@@ -1,5 +1,7 @@
 #include "client_cli/s3/protocol/names.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 
 #include "bus/codec/base64.h"
@@ -44,6 +46,13 @@ Result<Fields> parse_query(std::string_view query) {
 
 std::string host_name(std::string_view host) {
   return lowercase(host.starts_with('[') ? split_once(host.substr(1), ']').first : split_once(host, ':').first);
+}
+
+bool is_local_host(std::string_view host, std::string_view domain) {
+  const std::string name = host_name(host);
+  in_addr address{};
+  return name == "localhost" || name.contains(':') || ::inet_pton(AF_INET, name.c_str(), &address) == 1 ||
+         (!domain.empty() && ("." + name).ends_with("." + lowercase(domain)));
 }
 
 bool is_visible_name(std::string_view name) {

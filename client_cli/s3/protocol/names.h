@@ -17,6 +17,8 @@ Result<Target> parse_target(std::string_view text, std::string_view host = {}, s
 Result<Fields> parse_query(std::string_view query);
 // The name in a Host header, without the port and brackets.
 std::string host_name(std::string_view host);
+// Whether a Host header has a name that no foreign web page can point at this machine.
+bool is_local_host(std::string_view host, std::string_view domain);
 
 // Whether a file or directory with this name is visible through S3.
 bool is_visible_name(std::string_view name);

@@ -1,5 +1,7 @@
 #include "client_cli/s3/server/exchange.h"
 
+#include <netinet/in.h>
+
 #include <cstring>
 
 #include "base/log.h"
@@ -30,6 +32,17 @@ std::string usual_spelling(std::string name) {
     if (i == 0 || name[i - 1] == '-') name[i] = static_cast<char>(std::toupper(name[i]));
   }
   return name;
+}
+
+// Identifies the client's machine. A machine can choose the second half of its IPv6 address, so that is left out.
+std::string peer_of(MHD_Connection* connection) {
+  const MHD_ConnectionInfo* info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+  if (info == nullptr) return {};
+  if (info->client_addr->sa_family != AF_INET6)
+    return std::to_string(reinterpret_cast<const sockaddr_in*>(info->client_addr)->sin_addr.s_addr);
+  const in6_addr& address = reinterpret_cast<const sockaddr_in6*>(info->client_addr)->sin6_addr;
+  return {reinterpret_cast<const char*>(&address),
+          IN6_IS_ADDR_V4MAPPED(&address) ? sizeof address : sizeof address / 2};
 }
 
 std::unexpected<Error> client_gone() {
@@ -63,7 +76,8 @@ void Exchange::end() {
 
 void Exchange::start(const char* method) {
   const std::shared_ptr<Exchange> self = shared_from_this();
-  HttpRequest request{method, target_, {}, [self](std::size_t size) { return self->read_body(size); }};
+  HttpRequest request{
+      method, target_, {}, [self](std::size_t size) { return self->read_body(size); }, peer_of(connection_)};
   MHD_get_connection_values(connection_, MHD_HEADER_KIND, &collect_header, &request.headers);
   const std::uint64_t length = parse_number(field(request.headers, "content-length")).value_or(0);
   const bool has_body = length > 0 || request.headers.contains("transfer-encoding");

@@ -76,7 +76,10 @@ void* Listener::on_target(void* self, const char* target, MHD_Connection* connec
 void Listener::on_connection(void* self, MHD_Connection* connection, void** /*context*/,
                              MHD_ConnectionNotificationCode what) {
   Listener& listener = *static_cast<Listener*>(self);
-  if (what == MHD_CONNECTION_NOTIFY_STARTED) return listener.connections_.add(connection);
+  if (what == MHD_CONNECTION_NOTIFY_STARTED) {
+    if (listener.redirects_ && !listener.certificate_.empty()) gfs::redirect_plain_http(connection);
+    return listener.connections_.add(connection);
+  }
   // At its limit, libmicrohttpd listens again only in the run after the one that has closed a connection.
   if (listener.connections_.size() >= kConnectionsMax) listener.run_after(Duration::zero());
   listener.connections_.remove(connection);

@@ -19,6 +19,7 @@ class Listener {
   Result<int> listen(const std::string& host, int port, std::string certificate);
   // Open connections keep the earlier certificate.
   Result<> use_certificate(std::string certificate) { return connections_.use_certificate(std::move(certificate)); }
+  void redirect_plain_http() { redirects_ = true; }
   bool is_idle() const { return exchanges_.empty() && host_.tasks.empty(); }
 
  private:
@@ -37,7 +38,7 @@ class Listener {
   Instant next_closing_{};
   EventLoop::WatchId watch_ = 0;
   TimerId timer_ = 0;
-  bool is_due_ = false;
+  bool is_due_ = false, redirects_ = false;
   std::map<void*, std::shared_ptr<Exchange>> exchanges_;
   Exchange::Host host_;
 };

@@ -1,6 +1,5 @@
 // gfs-s3: serves a directory of a cluster over the S3 protocol.
 #include <malloc.h>
-#include <unistd.h>
 
 #include <climits>
 
@@ -11,14 +10,12 @@
 #include "base/runtime/memory.h"
 #include "base/runtime/program.h"
 #include "base/runtime/service_manager.h"
-#include "bus/monitoring/certificate.h"
-#include "bus/names/resolve_listen.h"
 #include "bus/zmq/zmq_context.h"
 #include "client_cli/embedded/shared_cluster.h"
 #include "client_cli/s3/protocol/errors.h"
 #include "client_cli/s3/server/client_pool.h"
-#include "client_cli/s3/server/listener.h"
 #include "client_cli/s3/server/options.h"
+#include "client_cli/s3/server/ports.h"
 
 namespace gfs::s3 {
 
@@ -48,10 +45,11 @@ class SecretFile {
 
 // Leaves the result of the latest report in `reported`.
 Task<> report_regularly(Executor& executor, const Gateway& gateway, client::Objects objects, std::string address,
-                        Result<>& reported) {
+                        std::string page, Result<>& reported) {
   for (bool has_root = false;; co_await executor.sleep(std::chrono::milliseconds(bus::ReportGateway::kEveryMs))) {
     bus::ReportGateway report = gateway.report();
     report.address = address;
+    report.page = page;
     report.version = GFS_VERSION;
     if (!has_root) {
       // With a reader's key, this is left to `s3 key add`. A snapshot cannot be marked.
@@ -74,46 +72,25 @@ Task<> report_stop(Executor& executor, const Gateway& gateway, client::Objects o
                          objects.report(std::move(report)));
 }
 
-Task<> shrink_when_idle(Executor& executor, const Gateway& gateway, const Listener& listener, ClientPool& clients) {
+Task<> shrink_when_idle(Executor& executor, const Gateway& gateway, const Ports& ports, ClientPool& clients) {
   release_start_pages();
   for (std::uint64_t released_at = 0;;) {
     const std::uint64_t requests = gateway.report().requests;
     co_await executor.sleep(kIdleTime);
     clients.close_unused();
-    if (listener.is_idle() && gateway.report().requests == requests && std::exchange(released_at, requests) != requests)
+    if (ports.is_idle() && gateway.report().requests == requests && std::exchange(released_at, requests) != requests)
       release_free_memory();
   }
 }
 
-Task<> finish_requests(Executor& executor, const Listener& listener) {
-  for (const Instant end = executor.now() + kStopWait; !listener.is_idle() && executor.now() < end;)
+Task<> finish_requests(Executor& executor, const Ports& ports) {
+  for (const Instant end = executor.now() + kStopWait; !ports.is_idle() && executor.now() < end;)
     co_await executor.sleep(20ms);
-}
-
-// The present certificate stays if the file cannot be used. A missing file is not replaced by a self-signed one.
-void reload_certificate(const Options& options, Listener& listener) {
-  if (options.certificate.empty()) return;
-  Result<std::string> text = fail(Code::not_found, "{} does not exist", options.certificate);
-  if (::access(options.certificate.c_str(), F_OK) == 0)
-    text = bus::certificate_in(options.certificate, options.listen.host);
-  const Result<> used = text ? listener.use_certificate(*std::move(text)) : fail(std::move(text));
-  if (!used) return log::error("certificate_not_reloaded", {{"why", used.error().message}});
-  log::info("certificate_reloaded", {{"file", options.certificate}});
-}
-
-std::string with_port(const std::string& host, int port) {
-  return fmt::format("{}:{}", host.contains(':') ? "[" + host + "]" : host, port);
 }
 
 Result<> serve(Options options) {
   SecretFile secret(options.secret);
   if (Result<> usable = secret.check(); !usable) return usable;
-  const auto& [host, port] = options.listen;
-  // By hand, a missing address is more likely a mistake.
-  if (is_supervised()) bus::wait_for_addresses({with_port(host, port)});
-  Result<std::string> certificate =
-      options.certificate.empty() ? std::string() : bus::certificate_in(options.certificate, host);
-  if (!certificate) return fail(std::move(certificate));
   Result<std::unique_ptr<embedded::SharedCluster>> cluster;
   if (!options.local.empty()) {
     cluster = embedded::SharedCluster::open(options.local);
@@ -125,7 +102,7 @@ Result<> serve(Options options) {
   stop_on_signals(loop);
   Random random(Random::seed_from_machine());
   ClientPool clients(loop, random, options.client);
-  auto hashers = DiskWorkers::start(loop, "hashing", kHashThreads, 2 * Listener::kConnectionsMax);
+  auto hashers = DiskWorkers::start(loop, "hashing", kHashThreads, 4 * Listener::kConnectionsMax);
   if (!hashers) return fail(std::move(hashers));
   options.gateway.hashers = *hashers;
   if (!options.secret.empty()) options.gateway.access_keys = [&secret] { return secret.keys(); };
@@ -134,11 +111,12 @@ Result<> serve(Options options) {
     return clients.connect(id, [&] { return secret.keys()->key_pair(id); });
   };
   Gateway gateway(loop, random, options.gateway);
-  Listener listener(loop, [&gateway](HttpRequest request) { return gateway.handle(std::move(request)); });
-  const Result<int> bound = listener.listen(host, port, *certificate);
-  if (bound) {
-    const HangupListener hangups([&] { loop.post_from_any_thread([&] { reload_certificate(options, listener); }); });
-    fmt::print("{}://{}\n", certificate->empty() ? "http" : "https", with_port(host, *bound));
+  Ports ports(loop, gateway, options);
+  Result<> listening = ports.listen();
+  if (listening) {
+    const HangupListener hangups([&] { loop.post_from_any_thread([&] { ports.reload_certificates(); }); });
+    fmt::print("{}\n", ports.s3_url());
+    if (!ports.page_url().empty()) fmt::print("Page for files: {}\n", ports.page_url());
     std::fflush(stdout);
     if (options.secret.empty())
       fmt::print(stderr, "{}: there is no secret file, so any credentials are accepted\n", kProgram);
@@ -152,17 +130,17 @@ Result<> serve(Options options) {
     reporter.follow(serving);
     notify_service_manager("READY=1");
     TaskGroup chores;
-    const std::string address = fmt::format("{}:{}", own_host_name(), *bound);
-    chores.spawn(report_regularly(loop, gateway, client::Objects(*clients.own()), address, reported));
-    chores.spawn(shrink_when_idle(loop, gateway, listener, clients));
+    const std::string address = fmt::format("{}:{}", own_host_name(), ports.s3_port());
+    chores.spawn(report_regularly(loop, gateway, client::Objects(*clients.own()), address, ports.page_url(), reported));
+    chores.spawn(shrink_when_idle(loop, gateway, ports, clients));
     loop.run();
     reporter.stop();
-    (void)loop.run(finish_requests(loop, listener));
+    (void)loop.run(finish_requests(loop, ports));
     chores.cancel();
     (void)loop.run(report_stop(loop, gateway, client::Objects(*clients.own()), address));
   }
   (*hashers)->stop();
-  return bound ? Result<>() : fail(bound.error());
+  return listening;
 }
 
 int s3_main(int count, char** arguments) {

@@ -19,7 +19,7 @@ namespace gfs::s3 {
 namespace {
 
 struct Typed {
-  std::string listen = "127.0.0.1:7590", master, key;
+  std::string listen = "127.0.0.1:7590", page, master, key;
   bool insecure = false;
 };
 
@@ -49,6 +49,21 @@ Result<> find_cluster(const Typed& typed, client::Settings& settings) {
   return {};
 }
 
+// Beyond loopback, the page always uses HTTPS, because its users send their secrets.
+Result<> complete_page(const Typed& typed, Options& options) {
+  const std::optional<bus::ListenPort> page = bus::parse_host_port(typed.page);
+  if (!page || page->host.empty()) return fail(Code::invalid_argument, "--page must be HOST:PORT");
+  if (page->port != 0 && page->port == options.listen.port)
+    return fail(Code::invalid_argument, "--page needs another port than --listen");
+  options.page = *page;
+  options.page_certificate = options.certificate;
+  if (!options.certificate.empty() || bus::is_loopback(page->host)) return {};
+  if (state_directory().empty())
+    return fail(Code::invalid_argument, "HOME is not set: name the page's certificate with --certificate");
+  options.page_certificate = state_directory() + "/gfs/page.pem";
+  return {};
+}
+
 Result<> complete_options(const Typed& typed, Options& options) {
   for (std::string* path : {&options.local, &options.secret, &options.certificate}) {
     if (Result<> expanded = expand_home(*path); !expanded) return expanded;
@@ -60,8 +75,10 @@ Result<> complete_options(const Typed& typed, Options& options) {
   const std::optional<bus::ListenPort> listen = bus::parse_host_port(typed.listen);
   if (!listen) return fail(Code::invalid_argument, "--listen must be HOST:PORT");
   options.listen = *listen;
+  if (Result<> valid = typed.page.empty() ? Result<>() : complete_page(typed, options); !valid) return valid;
   if (Result<> found = options.local.empty() ? find_cluster(typed, options.client) : Result<>(); !found) return found;
-  if (!options.client.keys && !typed.insecure && !bus::is_loopback(listen->host))
+  const bool is_local = bus::is_loopback(listen->host) && (typed.page.empty() || bus::is_loopback(options.page.host));
+  if (!options.client.keys && !typed.insecure && !is_local)
     return fail(Code::refused,
                 "without a key of the cluster, the gateway listens only on loopback; --insecure overrides this");
   const std::string usual = client::AccessKeys::default_path();
@@ -83,6 +100,7 @@ std::expected<Options, int> parse_options(int count, char** arguments) {
   Typed typed;
   app.add_option("--root", options.gateway.root, "directory of the cluster that holds the buckets (default /s3)");
   app.add_option("--listen", typed.listen, "address for S3 clients: HOST:PORT (default 127.0.0.1:7590)");
+  app.add_option("--page", typed.page, "also serve a web page for the files at this address: HOST:PORT");
   app.add_option("--secret", options.secret, "secret file of `gfs-cli s3 key add` (default ~/.config/gfs/s3.secret)");
   CLI::Option* local = app.add_option("--local", options.local, "run a cluster in this local directory");
   app.add_option("--master", typed.master, "addresses of the masters, separated by commas (default $GFS_MASTER)")

@@ -15,6 +15,8 @@ struct Options {
   bus::ListenPort listen;
   std::string secret;       // the path of the file; empty: requests are not authenticated
   std::string certificate;  // the path of the file; empty: plain HTTP
+  bus::ListenPort page;     // the host is empty if the page is off
+  std::string page_certificate;
 };
 
 // If the program is not to run, this prints why, and returns the exit status.

@@ -2,8 +2,6 @@
 #include <set>
 
 #include "base/home.h"
-#include "bus/security/key_request.h"
-#include "bus/zmq/zmq_bus.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/client/inode_xattrs.h"
@@ -51,14 +49,7 @@ Result<> register_pair(Session& session, const client::Invitation& invitation, c
   Result<bus::Token> token =
       session.run<bus::Token>([&](Filesystem& filesystem) { return invite_access_key(filesystem, invitation, root); });
   if (!token) return fail(std::move(token));
-  EventLoop loop;
-  Random random(Random::seed_from_machine());
-  bus::Keyring guest(bus::guest_key(*token));
-  bus::ZmqBus guest_bus(loop, random);
-  guest_bus.use_keys(guest);
-  Result<bus::KeyFile> joined =
-      loop.run(bus::request_key(loop, random, guest_bus, guest, *token, pair, invitation.role));
-  return joined ? Result<>() : fail(std::move(joined));
+  return client::register_key_pair(*token, pair, invitation.role);
 }
 
 Result<> register_access_key(Session& session, const Arguments& arguments, const bus::KeyPair& pair) {

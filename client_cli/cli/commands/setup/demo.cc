@@ -56,9 +56,10 @@ Result<int> run_demo(Session& session, const Arguments& arguments) {
       fmt::format("pi1, pi2 and pi3 are running. {}\n"
                   "Other terminals:  export GFS_KEY={}{}\n"
                   "Web page:         {}\n"
+                  "Files:            {}\n"
                   "`demo stop pi1` turns a machine off, and `demo start pi1` turns it on.",
                   directory.empty() ? "Their data is removed when you quit." : "They stop when you quit.",
-                  quoted_if_needed(demo->key()), assignments, demo->page()));
+                  quoted_if_needed(demo->key()), assignments, demo->page(), demo->file_page()));
   session.use_demo(demo, demo->key());
   return kOk;
 }

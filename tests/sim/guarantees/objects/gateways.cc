@@ -28,8 +28,9 @@ Gateways::Gateways(Stage& stage) : stage_(stage) {
 Gateways::~Gateways() = default;
 
 Task<s3::HttpResponse> Gateways::send(S3Request request) {
-  const std::string what = request.method + " " + request.target;
-  Process& process = *processes_[stage_.random.below(processes_.size())];
+  // The page's tokens do not follow from the seed.
+  const std::string what = request.method + " " + request.target.substr(0, request.target.find("&token="));
+  Process& process = *processes_[request.page_of ? *request.page_of : stage_.random.below(processes_.size())];
   Result<s3::HttpResponse> response =
       co_await detached(process.connections, exchange(process, std::move(request))).outcome();
   if (!response) response = s3::HttpResponse{.status = 503, .body = response.error().text()};
@@ -60,7 +61,8 @@ Task<s3::HttpResponse> Gateways::exchange(Process& process, S3Request request) {
     co_return Bytes::of(std::move(piece));
   };
   http.body = std::cref(receive);
-  s3::HttpResponse response = co_await process.gateway.handle(std::move(http));
+  s3::HttpResponse response = co_await (request.page_of ? process.gateway.handle_page(std::move(http))
+                                                        : process.gateway.handle(std::move(http)));
   // A client that knows the length does not wait for the end of the stream.
   while (response.stream && response.length != response.body.size()) {
     const Bytes piece = co_await response.stream();

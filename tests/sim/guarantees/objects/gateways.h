@@ -13,8 +13,9 @@ struct S3Request {
   std::string method, target;
   s3::Fields headers;
   std::string body;
-  Flaw flaw = Flaw::none;  // affects the body's last byte
-  Duration stall{};        // between the headers and the body
+  Flaw flaw = Flaw::none;              // affects the body's last byte
+  Duration stall{};                    // between the headers and the body
+  std::optional<std::size_t> page_of;  // goes to the page's port of this gateway
 };
 
 class Gateways {

@@ -3,6 +3,7 @@
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/guarantees/objects/interrupted_upload.h"
 #include "tests/sim/guarantees/objects/object_users.h"
+#include "tests/sim/guarantees/objects/page_user.h"
 #include "tests/sim/guarantees/writers.h"
 #include "tests/sim/site/inspections.h"
 
@@ -74,6 +75,7 @@ class Buckets final : public Feature {
       if (round == 0) co_await upload_across_power_cut(stage_, gateways_, "/bucket0/interrupted");
     }
     co_await check();
+    co_await use_page_across_power_cut(stage_, gateways_);
     std::uint64_t events = 0;
     for (const ObjectUsers& users : buckets_) events += users.events();
     co_return events;

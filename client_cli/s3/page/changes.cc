@@ -1,0 +1,72 @@
+#include "client_cli/s3/page/changes.h"
+
+#include "client_cli/client/transfer/paths.h"
+#include "client_cli/s3/data/payload.h"
+#include "client_cli/s3/handlers/writes.h"
+#include "client_cli/s3/page/history.h"
+#include "client_cli/s3/protocol/text.h"
+
+namespace gfs::s3::page {
+
+namespace {
+
+// The client's calls follow symbolic links in a path, which could lead out of the gateway's root.
+Task<> require_parent(Visit& visit, std::string path) { (void)co_await visit.require(transfer::parent_of(path)); }
+
+}  // namespace
+
+Task<HttpResponse> check_target(Visit& visit) {
+  const std::string path = co_await visit.entry_path();
+  const Object found = co_await visit.call.objects.look(path);
+  if (found.kind == Object::Kind::missing) co_return json_response({{"exists", false}});
+  const bool has_trash = co_await visit.has_trash(transfer::parent_of(path));
+  co_return json_response({{"exists", true},
+                           {"is_file", found.kind == Object::Kind::file},
+                           {"size", found.size},
+                           {"mtime_ms", found.mtime_ms},
+                           {"has_trash", has_trash}});
+}
+
+Task<HttpResponse> upload_file(Visit& visit) {
+  const std::string path = co_await visit.entry_path();
+  co_await visit.aim_at(path);
+  Call& call = visit.call;
+  if (parse_number(call.header("content-length")) > kPayloadMax)
+    co_await reject(kEntityTooLarge, "the page uploads files of up to 5 GiB");
+  // No content type is stored, so the S3 port does not serve the file as a web page either.
+  std::erase_if(call.http.headers, [](const auto& header) { return header.first != "content-length"; });
+  if (!visit.has("replace")) call.http.headers["if-none-match"] = "*";
+  Result<HttpResponse> stored = co_await put_object(call).outcome();
+  if (!stored && code_of(stored.error()).status == kPreconditionFailed.status)
+    co_await fail(Code::already_exists, "{} already exists", path);
+  (void)co_await std::move(stored);
+  co_return json_response(Json::object());
+}
+
+Task<HttpResponse> create_folder(Visit& visit) {
+  const std::string path = co_await visit.entry_path();
+  co_await require_parent(visit, path);
+  if (!visit.has("existing") || (co_await visit.call.objects.look(path)).kind != Object::Kind::directory)
+    (void)co_await visit.call.filesystem->make_directory(path);
+  co_return json_response(Json::object());
+}
+
+Task<HttpResponse> rename_entry(Visit& visit) {
+  const std::string source = co_await visit.entry_path(), target = co_await visit.entry_path("to");
+  (void)co_await visit.require(source);
+  co_await require_parent(visit, target);
+  (void)co_await visit.call.filesystem->rename(source, target, visit.has("replace"));
+  co_return json_response(Json::object());
+}
+
+Task<HttpResponse> delete_entry(Visit& visit) {
+  const std::string path = co_await visit.entry_path();
+  (void)co_await visit.require(path);
+  const bool has_trash = co_await visit.has_trash(transfer::parent_of(path));
+  if (!has_trash && !visit.has("permanently")) co_await reject(kNeedsConfirmation, "this folder has no trash");
+  const bus::Remove::Reply removed = co_await visit.call.filesystem->remove(path, true);
+  if (!has_trash || removed.item.value == 0) co_return json_response(Json::object());
+  co_return json_response(co_await position_in_trash(visit, removed));
+}
+
+}  // namespace gfs::s3::page
