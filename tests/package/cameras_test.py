@@ -15,7 +15,13 @@ from machine import Machine, Switch
 from package_test import packages
 
 USER = "alice"
-GALLERY = "http://10.0.0.4:7590/gallery"
+PAGE = "https://10.0.0.4:7591"
+
+SIGN_IN = f""". ~/viewer.keys
+    token=$(curl -fsSk -H 'Content-Type: application/x-gfs-credentials' \\
+        -d "$AWS_ACCESS_KEY_ID $AWS_SECRET_ACCESS_KEY" {PAGE}/api/session | cut -d '"' -f 4)
+"""
+SIGNED_IN = 'curl -sSk -H "Authorization: Bearer $token"'
 
 
 def shell(machine: Machine, script: str, check: bool = True) -> str:
@@ -92,11 +98,13 @@ class Cameras(unittest.TestCase):
         self.shell(f"curl -sS --netrc-file {camera}.login --ftp-create-dirs -T {file} ftp://10.0.0.4/{path}")
 
     def wait_for_thumbnail(self, path: str) -> None:
-        wait_for_output(self.workstation, f"curl -fsS {GALLERY}/thumbnails/{path} | identify -", "JPEG 320x180")
+        script = f"""link=$({SIGNED_IN} '{PAGE}/api/entry?path=/thumbnails/{path}' | grep -oP '"link":"\\K[^"]+')
+            curl -fsSk "{PAGE}/$link" | identify -"""
+        wait_for_output(self.workstation, SIGN_IN + script, "JPEG 320x180")
 
     def test_both_tutorials(self) -> None:
         for step in (self.installation, self.ftp_server, self.uploads, self.quota, self.concurrent_uploads,
-                     self.thumbnails, self.gallery, self.expiry, self.damaged_picture, self.snapshots, self.mirror,
+                     self.thumbnails, self.browser, self.expiry, self.damaged_picture, self.snapshots, self.mirror,
                      self.announcements, self.reboot, self.power_failure):
             began = time.monotonic()
             step()
@@ -160,21 +168,17 @@ class Cameras(unittest.TestCase):
             self.shell(f"gfs-cli cat /cameras/busy/{name} | cmp - short.mp4")
 
     def thumbnails(self) -> None:
-        self.paste("gallery.key")
+        self.paste("thumbnails.key")
         self.paste("gfs-worker@thumbnails")
         self.check("group ls", "gate/first.jpg", "yard/second.jpg")
         self.upload("yard", "clip.mp4", "damaged.jpg")  # its attempts fail during the next steps
 
-    def gallery(self) -> None:
-        self.paste("s3 public")
-        self.paste("index.html")
-        self.check("identify", "JPEG 320x180")
-        self.assertIn("text/html", self.shell(f"curl -fsSI {GALLERY}/index.html"))
-        self.assertIn("AccessDenied", self.shell(f"curl -sS {GALLERY}/"))
+    def browser(self) -> None:
+        self.paste("s3 key add")
+        self.check(".gfs-health", "^ok", "AWS_SECRET_ACCESS_KEY")
         self.upload("gate", "second.jpg", "%2Fgate/day%201/motion%20%5B1%5D.JPG")
         self.wait_for_thumbnail("gate/day%201/motion%20%5B1%5D.JPG")
-        wait_for_output(self.workstation, f"curl -fsS {GALLERY}/newest.txt",
-                        r"^gate/day 1/motion \[1].JPG\n", "gate/first.jpg", "yard/second.jpg")
+        self.assertIn("AccessDenied", self.shell(f"{SIGN_IN}{SIGNED_IN} -d '' {PAGE}/api/delete?path=/cameras/gate"))
 
     def expiry(self) -> None:
         self.paste("--expire 30d")
