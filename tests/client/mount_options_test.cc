@@ -57,6 +57,17 @@ TEST(MountOptions, WhatMountPassesIsAccepted) {
   EXPECT_FALSE(parse_mount_line(helper + "-s -o timeout=3"));
 }
 
+TEST(MountOptions, NosuidWinsOverAllowSuid) {
+  EXPECT_THAT(parse_mount_line("gfs-mount / mnt -o nosuid,allow_suid,allow_dev")->kernel_flags,
+              testing::ElementsAre("dev", "suid", "nosuid"));
+}
+
+TEST(MountOptions, ARemountAcceptsWhatTheKernelShows) {
+  const std::string line = "/sbin/mount.fuse.gfs gfs:/ /mnt -o ro,user_id=0,group_id=0,allow_other,remount";
+  EXPECT_EQ(parse_mount_line(line)->action, Options::Action::remount);
+  EXPECT_EQ(parse_mount_line(line + " -f")->action, Options::Action::nothing);
+}
+
 TEST(MountOptions, BadInputIsNamed) {
   const std::vector<std::array<std::string, 2>> rows{
       {"/a", "SOURCE and MOUNTPOINT"},
@@ -71,7 +82,7 @@ TEST(MountOptions, BadInputIsNamed) {
       {"/ mnt -o key=", "key needs a value"},
       {"/ mnt -o timeout=30", "such as 30s"},
       {"/ mnt -o timeout=1ms", "from 1s"},
-      {"/ mnt -o remount,ro", "cannot be changed"},
+      {"/ mnt -o user_id=0", "unknown mount option"},
       {"tcp://a/ mnt -o local=d", "cannot be combined"},
   };
   for (const auto& [line, message] : rows) {

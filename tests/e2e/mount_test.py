@@ -479,6 +479,27 @@ class Program(MountTest):
         self.assertIn("already mounted", self.run_program(*words).stderr)
         self.assertTrue(unmount(self.path))
 
+    def test_a_remount_changes_only_the_flags_that_it_names(self):
+        def remount(options):
+            done = self.run_program(self.remote, self.path, "-o", f"remount,{options}", name="mount.fuse.gfs")
+            return done.stderr or {"ro", "nosuid", "nodev"} & set(mount_options(self.path))
+
+        self.assertIn("not mounted", remount("ro"))
+        self.run_program("-o", f"key={cluster.key},ro", self.remote, self.path)
+        self.assertIn("started read-only", remount("rw"))
+        self.assertTrue(unmount(self.path))
+        self.run_program("-o", f"key={cluster.key}", self.remote, self.path)
+        if os.geteuid() != 0:
+            return self.assertIn("only root", remount("ro"))
+        with open(f"{self.path}/f", "w"):
+            self.assertIn("open for writing", remount("ro"))
+        self.assertEqual(remount("ro"), {"ro", "nosuid", "nodev"})
+        self.assertRaisesRegex(OSError, "Read-only", os.unlink, f"{self.path}/f")
+        self.assertEqual(remount("rw"), {"nosuid", "nodev"})
+        os.unlink(f"{self.path}/f")
+        self.assertEqual(remount("allow_suid"), {"nodev"})
+        self.assertEqual(remount("nosuid,allow_suid,allow_dev"), {"nosuid"})
+
     def test_mistakes_are_named(self):
         key = f"key={cluster.key}"
         for status, message, *words in (

@@ -24,6 +24,7 @@
 #include "client_cli/embedded/shared_cluster.h"
 #include "client_cli/mount/fuse/background.h"
 #include "client_cli/mount/fuse/mountpoint.h"
+#include "client_cli/mount/fuse/remount.h"
 #include "client_cli/mount/fuse/session.h"
 
 namespace gfs::mount::fuse {
@@ -220,6 +221,10 @@ int mount_main(int count, char** arguments) {
     return complain(kMountProgram, "cannot start with these options", options.error(), "see `gfs-mount --help`");
   if (options->action == Options::Action::help) fmt::print("{}", help_text());
   if (options->action == Options::Action::version) fmt::print("{} {}\n", kMountProgram, GFS_VERSION);
+  if (options->action == Options::Action::remount) {
+    const Result<> changed = remount(*options);
+    return changed ? 0 : complain(kMountProgram, "cannot remount " + options->mountpoint, changed.error());
+  }
   return options->action == Options::Action::mount ? start_mount(std::move(*options)) : 0;
 }
 

@@ -57,8 +57,11 @@ Result<> apply_option(Options& options, std::string_view option) {
     options.needs_master = false;
   } else if (is_one_of(option, {"suid", "nosuid", "dev", "nodev", "exec", "noexec", "sync", "async", "dirsync"})) {
     options.kernel_flags.emplace_back(option);
+  } else if (is_one_of(option, {"allow_suid", "allow_dev"})) {
+    // mount(8) drops `suid` and `dev`. These come first, so that `nosuid`, as the option `user` implies it, always wins.
+    options.kernel_flags.emplace(options.kernel_flags.begin(), option.substr(option.find('_') + 1));
   } else if (option == "remount") {
-    return fail(Code::invalid_argument, "the options of a mount cannot be changed; unmount it and mount it again");
+    options.action = Options::Action::remount;
   } else if (!has_no_effect(name)) {
     return fail(Code::not_found, "unknown mount option '{}'", option);
   }
@@ -66,8 +69,12 @@ Result<> apply_option(Options& options, std::string_view option) {
 }
 
 Result<> apply_options(Options& options, std::string_view list, bool sloppy) {
-  for (const auto option : std::views::split(list, ',')) {
-    const Result<> applied = apply_option(options, std::string_view(option));
+  const bool is_remount = fmt::format(",{},", list).contains(",remount,");
+  for (const auto range : std::views::split(list, ',')) {
+    const std::string_view option(range);
+    // For a remount, mount(8) may pass on what the kernel shows.
+    if (is_remount && is_one_of(option.substr(0, option.find('=')), {"user_id", "group_id", "max_read"})) continue;
+    const Result<> applied = apply_option(options, option);
     if (applied || (sloppy && applied.error().code == Code::not_found)) continue;
     return fail(Code::invalid_argument, "{}", applied.error().message);
   }
@@ -141,11 +148,11 @@ Result<Options> parse_options(const std::vector<std::string>& words) {
   const bool helper = words[0].substr(words[0].rfind('/') + 1) == kHelperName;
   options.needs_master = !helper;
   options.foreground = !helper && sorted->flags.contains('f');
-  if (helper && sorted->flags.contains('f')) options.action = Options::Action::nothing;
 
   Result<> valid = apply_options(options, sorted->options, sorted->flags.contains('s'));
   if (valid) valid = split_source(options);
   if (!valid) return fail(std::move(valid));
+  if (helper && sorted->flags.contains('f')) options.action = Options::Action::nothing;
   if (!options.local.empty() && (!options.masters.empty() || !options.key.empty()))
     return fail(Code::invalid_argument, "local= cannot be combined with key= or with a master in SOURCE");
   return options;
@@ -170,7 +177,9 @@ Options:
   -o timeout=TIME  fail a call with EIO after it has waited this long for the cluster (default: no limit)
   -o local=DIR     run or join the embedded cluster that is stored in DIR
   -o nofail        mount even if no master answers; so does _netdev, and so does every mount from /etc/fstab
-  -o suid,dev      honor set-user-ID bits and device files (root only; default: nosuid,nodev)
+  -o allow_suid    honor set-user-ID bits (root only); `suid` does the same, but mount(8) does not pass it on
+  -o allow_dev     honor device files (root only); `dev` does the same, but mount(8) does not pass it on
+  -o remount       make a running mount read-only (with ro) or writable again (root only)
 
 Examples:
   gfs-mount tcp://pi1:7500,pi2:7500,pi3:7500/cameras /mnt/cameras

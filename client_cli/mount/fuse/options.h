@@ -16,7 +16,7 @@ namespace gfs::mount::fuse {
 inline constexpr std::string_view kHelperName = "mount.fuse.gfs";
 
 struct Options {
-  enum class Action : std::uint8_t { mount, help, version, nothing };  // nothing: `mount --fake`
+  enum class Action : std::uint8_t { mount, remount, help, version, nothing };  // nothing: `mount --fake`
   Action action = Action::mount;
   std::string source;      // as it was typed
   std::string masters;     // with commas between them; empty: SOURCE names none
