@@ -1,5 +1,6 @@
 // Open files, and reads and writes by position.
 #include <algorithm>
+#include <atomic>
 #include <cstring>
 #include <limits>
 #include <optional>
@@ -24,6 +25,8 @@ struct gfs_file {
   std::shared_ptr<client::File> file;      // a replacement that is shortened gets a new one
   const std::optional<c::Place> replaces;  // with GFS_REPLACE: where the file is published on close
   const client::FileMap gaps = {};         // with GFS_READ_GAPLESS: the gaps that the handle leaves out
+  const bool shows_gaps = false;           // with GFS_READ, if the file may have some
+  std::atomic<bool> has_read_gap = false;
 
   // Used on the client's thread. Only a replacement streams its writes, because it is invisible until it is complete.
   std::uint64_t end = 0;         // the end of the written data, including writes in flight
@@ -32,6 +35,7 @@ struct gfs_file {
   std::vector<Missing> missing;  // failed ranges that have not been rewritten yet
   Semaphore turn{1};             // serializes the calls
   c::HandleUses uses;
+  std::optional<client::FileMap> shown_gaps;  // looked up after the first read that returns a zero
 };
 
 namespace {
@@ -123,10 +127,26 @@ Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t s
   co_return co_await std::move(written);
 }
 
+Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file);
+
+// The read has succeeded, so a failure to find the gaps is no error. The next read tries again.
+Task<> note_gaps_in(gfs_file* file, std::uint64_t offset, std::string_view data) {
+  if (!file->shows_gaps || file->has_read_gap || !data.contains('\0')) co_return;
+  if (!file->shown_gaps) {
+    Result<client::FileMap> found = co_await find_gaps(file->file).outcome();
+    if (!found) co_return;
+    file->shown_gaps = *std::move(found);
+  }
+  if (file->shown_gaps->shown_size(offset + data.size()) - file->shown_gaps->shown_size(offset) < data.size())
+    file->has_read_gap = true;
+}
+
 Task<std::uint64_t> read_from(gfs_file* file, std::uint64_t offset, char* to, std::size_t size) {
   const Semaphore::Held turn = co_await serialize_call(file);
   co_await wait_for_writes(file);
-  co_return co_await read(view_of(file), offset, to, size);
+  const std::uint64_t done = co_await read(view_of(file), offset, to, size);
+  co_await note_gaps_in(file, offset, {to, done});
+  co_return done;
 }
 
 Task<> sync(gfs_file* file) {
@@ -247,7 +267,8 @@ Task<gfs_file*> open(Filesystem& filesystem, c::Core core, std::string path, int
   if (how != GFS_REPLACE) {
     std::shared_ptr<client::File> file =
         co_await open_path(filesystem, std::move(path), static_cast<Filesystem::Open>(how));
-    co_return new gfs_file{std::move(core), std::move(file), std::nullopt};
+    const bool shows_gaps = how == GFS_READ && c::shown(file->info()).may_have_gaps != 0;
+    co_return new gfs_file{std::move(core), std::move(file), std::nullopt, {}, shows_gaps};
   }
   c::Place place = co_await c::place_of(filesystem, std::move(path));
   std::shared_ptr<client::File> file = co_await filesystem.begin_file(place.path);
@@ -333,6 +354,8 @@ std::int64_t gfs_file_size(gfs_file* file) {
   });
 }
 
+int gfs_file_has_read_gap(const gfs_file* file) { return file != nullptr && file->has_read_gap ? 1 : 0; }
+
 int gfs_file_stat(gfs_file* file, gfs_info* info) {
   c::Returned found;
   const std::int64_t code = c::run({.on = file, .what = GFS_CALL_FILE_STAT}, &found);
@@ -394,6 +417,7 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
       const Semaphore::Held turn = co_await serialize_call(file);
       co_await wait_for_writes(file);
       done.bytes = co_await read(view_of(file), given.offset, given.size);
+      co_await note_gaps_in(file, given.offset, done.bytes.view());
       done.value = static_cast<std::int64_t>(done.bytes.size());
       break;
     }

@@ -146,7 +146,8 @@ typedef struct gfs_info {
   int64_t mode, uid, gid; /* -1 if not set */
   uint32_t type;          /* gfs_type */
   uint32_t replicas;
-  uint64_t reserved[8];
+  uint64_t may_have_gaps; /* 1: the size may be smaller with GFS_READ_GAPLESS */
+  uint64_t reserved[7];
 } gfs_info;
 
 /* Describes the entry at `path`. Like lstat(), it describes a symbolic link itself. */
@@ -251,6 +252,8 @@ GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t 
 GFS_API int64_t gfs_file_write(gfs_file* file, uint64_t offset, const void* from, size_t size);
 GFS_API int gfs_file_sync(gfs_file* file);
 GFS_API int64_t gfs_file_size(gfs_file* file);
+/* Returns 1 if a read with GFS_READ has returned zeros that GFS_READ_GAPLESS leaves out, and otherwise 0. It never waits. */
+GFS_API int gfs_file_has_read_gap(const gfs_file* file);
 /* Like fstat(), describes the open file. The size is that of gfs_file_size(). */
 GFS_API int gfs_file_stat(gfs_file* file, gfs_info* info);
 /* Like ftruncate(), shortens the open file, or extends it with zeros. It fails with GFS_NOT_FOUND if the file was removed.

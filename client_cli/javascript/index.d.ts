@@ -144,7 +144,7 @@ export class Client implements AsyncDisposable {
   /**
    * Opens a file for repeated reads or writes. `flags` defaults to "r". With that flag, `gapless` leaves the gaps of an
    * appended file out of the data, the offsets and the size, as a mount does. A file of framed records always keeps
-   * its gaps, also in get() and read().
+   * its gaps, also in get() and read(). If `gapless` is not given, the first read of a gap emits a warning.
    */
   open(path: string, flags?: Flags, options?: { gapless?: boolean }): Promise<File>;
   createReadStream(path: string, options?: ReadStreamOptions): Readable & { readonly path: string };

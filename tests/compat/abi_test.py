@@ -45,8 +45,17 @@ def without_appended_options(released, now):
     return now
 
 
+def without_used_reserve(released, now):
+    """New fields may take the first words of a struct's reserve, which has always been zero."""
+    for fields, words in re.findall(r"(typedef struct \w+ \{[^}]*?)  uint64_t reserved\[(\d+)\];", released):
+        used = re.search(re.escape(fields) + r"((?:  uint64_t \w+;\n)+)  uint64_t reserved\[(\d+)\];", now)
+        if used and used[1].count("\n") + int(used[2]) == int(words):
+            now = now.replace(used[0], f"{fields}  uint64_t reserved[{words}];")
+    return now
+
+
 def differences(released, now, *options):
-    now = without_appended_options(released, now)
+    now = without_used_reserve(released, without_appended_options(released, now))
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         done = subprocess.run(["abidiff", "--non-reachable-types", "--no-show-locs", *options,
@@ -77,6 +86,7 @@ class Abi(unittest.TestCase):
                 ("a field has moved", "  uint64_t inode;", "  uint64_t first;\n  uint64_t inode;"),
                 ("an option has moved", "  const char* start;", "  const char* first;\n  const char* start;"),
                 ("an option has another type", "  uint32_t lease_ms;", "  float lease_ms;"),
+                ("a field is not taken from the reserve", "may_have_gaps;", "may_have_gaps;\n  uint64_t more;"),
                 ("a struct without a size has grown", "} gfs_group;", "  uint64_t more;\n} gfs_group;"),
                 ("a constant has another value", "GFS_CUT = 2", "GFS_CUT = 5"),
                 ("a function has another version", "GFS_0.1", "GFS_0.2")):

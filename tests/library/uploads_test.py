@@ -6,6 +6,7 @@ import os
 import pickle
 import shutil
 import subprocess
+import warnings
 from pathlib import Path
 
 from source_package import SOURCE, ClusterTest, gfs, main, wait_for
@@ -48,12 +49,33 @@ class Uploads(ClusterTest):
     def append(self, path, data):
         self.cluster.cli("append", path, stdin=data)
 
+    def check_ranges_and_sizes(self, fs, content, stored):
+        for one, size in ((fs, len(content)), (GfsFileSystem(self.cluster.address, gapless=False), stored)):
+            listed = {entry["name"]: entry["size"] for entry in one.ls("/")}
+            self.assertEqual((one.size("/log"), listed["/log"], one.open("/log").size), (size, ) * 3)
+            self.assertEqual(one.cat_file("/log", size - 3), content[-3:])
+
+    def check_warnings(self):
+        async def read(**options):
+            async with self.asynchronous.open("/log", **options) as file:
+                await file.read()
+
+        for options, count in (({}, 2), ({"gapless": False}, 0), ({"gapless": True}, 0)):
+            with warnings.catch_warnings(record=True) as given, self.client.open("/log", "rb", 0, **options) as file:
+                warnings.simplefilter("always")
+                file.read(1000)
+                self.assertEqual(given, [])
+                file.read()
+                asyncio.run(read(**options))
+            self.assertEqual(sum("gapless=True" in str(one.message) for one in given), count)
+
     def check_reads(self, content):
         stored = self.client.stat("/log").size
         self.assertGreater(stored, len(content), "the file has no gap")
         self.assertEqual(len(self.client.read("/log", 0)), stored)
         fs, local, got = GfsFileSystem(self.cluster.address), Path(self.work, "local"), io.BytesIO()
-        self.assertEqual(fs.cat_file("/log", stored - 3), content[-3:])
+        self.check_ranges_and_sizes(fs, content, stored)
+        self.check_warnings()
 
         def saved_by(download):
             local.unlink(missing_ok=True)
@@ -68,8 +90,9 @@ class Uploads(ClusterTest):
                 "fsspec cat": lambda: fs.cat("/log"),
                 "fsspec text": lambda: fs.read_text("/log").encode(),
                 "fsspec copy": lambda: fs.copy("/log", "/copy") or fs.cat("/copy"),
-                "fsspec pickle": lambda: pickle.loads(pickle.dumps(fs.open("/log", gapless=True))).read(),
-                "fsspec option": lambda: GfsFileSystem(self.cluster.address, gapless=True).open("/log").read(),
+                "fsspec pickle": lambda: pickle.loads(pickle.dumps(fs.open("/log"))).read(),
+                "fsspec option": lambda: GfsFileSystem(self.cluster.address, gapless=False).open(
+                    "/log", gapless=True).read(),
                 "C++": lambda: self.cpp("read", "/log"),
                 "JavaScript": lambda: self.javascript("read", "/log")}
         for way, read in ways.items():
@@ -91,6 +114,7 @@ class Uploads(ClusterTest):
     def test_framed_records_keep_their_offsets_in_a_copy(self):
         offsets = [self.client.append("/log", b"x" * 14_000_000) for _ in range(5)]
         GfsFileSystem(self.cluster.address).copy("/log", "/copy")
+        self.assertEqual(GfsFileSystem(self.cluster.address).size("/log"), self.client.stat("/log").size)
         self.assertEqual([record.offset for record in self.client.follow("/copy", to_end=True)], offsets)
 
     def test_names_need_not_be_utf8(self):

@@ -236,7 +236,7 @@ export class Client {
     const { gapless } = optionsOf(typeof options === "number" ? null : options, ["gapless"]); // node:fs has a mode here
     const how = howOf(flags, flagOf(gapless, "gapless"));
     const { opened } = await this.#call("fileOpen", { path: pathOf(path), how });
-    return new File(opened, path, flags);
+    return new File(opened, path, flags, gapless === undefined && flags === "r");
   }
   createReadStream(path, options) {
     return new FileReadStream(this, pathOf(path), options);

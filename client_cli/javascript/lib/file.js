@@ -2,7 +2,7 @@
 import { constants } from "node:buffer";
 
 import { bytesOf, sizeOf } from "./arguments.js";
-import { Running, call, forgotten } from "./library.js";
+import { Running, call, forgotten, gfs } from "./library.js";
 
 export const PIECE = 4 << 20; // the maximum number of bytes per call
 const AT_ONCE = 4; // pieces that are read concurrently
@@ -32,10 +32,12 @@ export class File {
   #running = new Running();
   #closing;
   #replacement;
+  #warnsOfGaps; // the program has not said whether it wants them
   #next; // the position for write() after all earlier writes; undefined: the end of the file
   #truncating; // the latest truncate(), which later writes wait for
 
-  constructor(handle, path, flags) {
+  constructor(handle, path, flags, warnsOfGaps = false) {
+    this.#warnsOfGaps = warnsOfGaps;
     this.#handle = handle;
     this.path = path;
     this.flags = flags;
@@ -63,6 +65,15 @@ export class File {
   }
 
   async read(offset = 0, size = undefined) {
+    const data = await this.#read(offset, size);
+    if (this.#warnsOfGaps && !this.closed && gfs().hasReadGap(this.#handle)) {
+      this.#warnsOfGaps = false;
+      process.emitWarning(`${this.path} was appended to, and a read has returned zeros for a gap between its chunks. ` +
+        "Open it with { gapless: true } to leave the gaps out, or with { gapless: false } to keep them.");
+    }
+    return data;
+  }
+  async #read(offset, size) {
     sizeOf(offset, "offset");
     if (size !== undefined) sizeOf(size, "size");
     const wanted = size ?? PIECE;

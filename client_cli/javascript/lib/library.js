@@ -166,6 +166,7 @@ function load() {
       callsCancel: gfs.func("gfs_calls_cancel", "void", [pointer, "uint64_t"]),
       callsNext: gfs.func("gfs_calls_next", "int", [pointer, pointer]),
       callsFd: gfs.func("gfs_calls_fd", "int", [pointer]),
+      hasReadGap: gfs.func("gfs_file_has_read_gap", "int", [pointer]),
       next: gfs.func("gfs_next", "int", [pointer, pointer, "int"]),
       stop: gfs.func("gfs_stop", "void", [pointer]),
       fd: gfs.func("gfs_fd", "int", [pointer]),

@@ -122,7 +122,7 @@ class AsyncClient(Connection, Operations):
         async with self.open(path, "wb") as file:
             return await file.write(data)
 
-    def open(self, path: Path, mode: str = "rb", *, gapless: bool = False) -> Opening[AsyncFile]:
+    def open(self, path: Path, mode: str = "rb", *, gapless: bool | None = None) -> Opening[AsyncFile]:
         """Open a binary file, with `await` or `async with`. See Client.open() for the arguments."""
         name, found = path_of(path), modes.mode_of(mode, gapless)
         if not found.binary:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from .arguments import bytes_of, number_of, text_of
 from .calls import Handle
 from .completions import AsyncHandle, Request, data_of, nothing, value_of
-from .files import PIECE
+from .files import PIECE, warn_of_gap
 from .info import Info, info_of
 from .library import Function
 from .modes import REPLACE, Mode
@@ -34,6 +34,7 @@ class AsyncFile:
         self._turn = asyncio.Lock()  # of the calls that use the position
         self._at = 0
         self._discarded = False
+        self._warns_of_gaps = mode.warns_of_gaps
 
     def __repr__(self) -> str:
         return f"<gfs.AsyncFile {self.name!r}{' closed' if self.closed else ''}>"
@@ -62,8 +63,11 @@ class AsyncFile:
     async def pread(self, size: int, offset: int) -> bytes:
         """Read up to `size` bytes at `offset` without moving the position. Several of these reads run concurrently."""
         self._check(self._mode.reads, "reading")
-        return await self._calls.call(
+        data = await self._calls.call(
             Request(Function.FILE_READ, data_of, offset=number_of(offset, "offset"), size=number_of(size, "size")))
+        if self._warns_of_gaps and not self.closed and warn_of_gap(self._calls.use(), self.name):
+            self._warns_of_gaps = False
+        return data
 
     async def write(self, data: "ReadableBuffer") -> int:
         """Write at the position, or in mode "ab" at the end, and return the number of bytes."""

@@ -162,25 +162,25 @@ class Client(Connection):
 
     @overload
     def open(self, path: Path, mode: modes.Text = "r", buffering: int = -1, encoding: str | None = None,
-             errors: str | None = None, newline: str | None = None, *, gapless: bool = False) -> files.TextFile: ...
+             errors: str | None = None, newline: str | None = None, *, gapless: bool | None = None) -> files.TextFile: ...
 
     @overload
     def open(self, path: Path, mode: modes.Reading | modes.Writing, buffering: Literal[0], *,
-             gapless: bool = False) -> files.RawFile: ...
+             gapless: bool | None = None) -> files.RawFile: ...
 
     @overload
     def open(self, path: Path, mode: modes.Reading, buffering: Literal[-1] = -1, *,
-             gapless: bool = False) -> ReadFile: ...
+             gapless: bool | None = None) -> ReadFile: ...
 
     @overload
     def open(self, path: Path, mode: modes.Writing, buffering: Literal[-1] = -1) -> files.WriteFile: ...
 
     @overload
     def open(self, path: Path, mode: str, buffering: int = -1, encoding: str | None = None, errors: str | None = None,
-             newline: str | None = None, *, gapless: bool = False) -> Any: ...
+             newline: str | None = None, *, gapless: bool | None = None) -> Any: ...
 
     def open(self, path: Path, mode: str = "r", buffering: int = -1, encoding: str | None = None,
-             errors: str | None = None, newline: str | None = None, *, gapless: bool = False) -> Any:
+             errors: str | None = None, newline: str | None = None, *, gapless: bool | None = None) -> Any:
         """Open a file, with the same arguments as the built-in open(). The default encoding is UTF-8.
 
         r   Reads the file as it was when it was opened.
@@ -195,7 +195,7 @@ class Client(Connection):
 
         An appended file can have a gap at the end of each chunk, which reads as zeros. In mode r, gapless=True leaves
         the gaps out of the data, the positions and the size, as a mount does. A file of framed records always keeps
-        its gaps, also in read() and get().
+        its gaps, also in read() and get(). If `gapless` is not given, the first read of a gap gives a RuntimeWarning.
         """
         found = modes.mode_of(mode, gapless)
         if found.binary and (encoding, errors, newline) != (None, None, None):

@@ -8,6 +8,7 @@ import operator
 import os
 import sys
 import threading
+import warnings
 import weakref
 from types import TracebackType
 from typing import TYPE_CHECKING, Any
@@ -37,6 +38,16 @@ def fetch(handle: Handle, offset: int, size: int) -> bytes:
     return data if got == size else data[:got]
 
 
+def warn_of_gap(handle: Handle, name: str) -> bool:
+    """Warn if a read has returned the zeros of a gap, and return whether it has."""
+    if not call("file_has_read_gap", handle, waits=False):
+        return False
+    warnings.warn(f"{name} was appended to, and a read has returned zeros for a gap between its chunks. "
+                  "Open it with gapless=True to leave the gaps out, or with gapless=False to keep them.",
+                  RuntimeWarning, stacklevel=2)
+    return True
+
+
 def closing_of(mode: Mode) -> str:
     """Return the function that closes a handle that was abandoned. It never publishes a replacement."""
     return "file_drop" if mode.how == REPLACE else "file_close"
@@ -53,6 +64,7 @@ class RawFile(io.RawIOBase):
         self._handle: Handle | None = None
         self._lock = threading.Lock()
         self._discarded = False
+        self._warns_of_gaps = mode.warns_of_gaps
         self._at = 0
         self._end = 0  # the end of the data written through this object
         self.name = text_of(path)
@@ -82,7 +94,7 @@ class RawFile(io.RawIOBase):
         with self._lock:
             handle = self._use(self._mode.reads, "reading")
             left = max(self._size(handle) - self._at, 0)
-            data = fetch(handle, self._at, left if size is None or size < 0 else min(size, left))
+            data = self._fetch(handle, self._at, left if size is None or size < 0 else min(size, left))
             self._at += len(data)
             return data
 
@@ -91,7 +103,13 @@ class RawFile(io.RawIOBase):
         with self._lock:
             handle = self._use(self._mode.reads, "reading")
             left = max(self._size(handle) - number_of(offset, "offset"), 0)
-            return fetch(handle, offset, min(number_of(size, "size"), left))
+            return self._fetch(handle, offset, min(number_of(size, "size"), left))
+
+    def _fetch(self, handle: Handle, offset: int, size: int) -> bytes:
+        data = fetch(handle, offset, size)
+        if self._warns_of_gaps and warn_of_gap(handle, self.name):
+            self._warns_of_gaps = False
+        return data
 
     def readall(self) -> bytes:
         return self.read()

@@ -56,14 +56,14 @@ class GfsFileSystem(AbstractFileSystem):
     Writing a file creates its missing parent directories, unless `auto_mkdir` is False. Symbolic links are followed,
     except by rm() and mv(). An unavailable cluster raises an error, and never looks like a missing file.
 
-    Whole-file reads, downloads and copies leave out the gaps of an appended file. `gapless`, here or as an argument of
-    open(), does the same for files that are opened for reading.
+    Contents, ranges and sizes leave out the gaps of an appended file, as on a mount. With gapless=False, here or as an
+    argument of open() or cat_file(), only whole-file reads, downloads and copies do.
     """
     protocol = "gfs"
     root_marker = "/"
 
     def __init__(self, masters: str | None = None, *, key: str | None = None, shadows: str | None = None,
-                 timeout: float = 30.0, auto_mkdir: bool = True, gapless: bool = False, **more: Any) -> None:
+                 timeout: float = 30.0, auto_mkdir: bool = True, gapless: bool = True, **more: Any) -> None:
         super().__init__(**more)
         self.masters = masters
         self.auto_mkdir = auto_mkdir
@@ -95,9 +95,15 @@ class GfsFileSystem(AbstractFileSystem):
 
     def _resolved(self, info: Info) -> dict[str, Any]:
         if not info.is_symlink():
-            return details_of(info)
+            return self._details(info)
         target = self.client.stat(info.path, follow_symlinks=True)
-        return details_of(target) | {"islink": True, "destination": self.client.readlink(info.path)}
+        return self._details(target) | {"islink": True, "destination": self.client.readlink(info.path)}
+
+    def _details(self, info: Info) -> dict[str, Any]:
+        if not (self.gapless and info.may_have_gaps):
+            return details_of(info)
+        with self.client.open(info.path, "rb", 0, gapless=True) as file:
+            return details_of(file.stat())
 
     def _listed(self, info: Info) -> dict[str, Any]:
         try:
@@ -271,15 +277,16 @@ class GfsFileSystem(AbstractFileSystem):
     def _open(self, path: str, mode: str = "rb", block_size: int | None = None, **more: Any) -> GfsFile | GfsWriter:
         path = self._strip_protocol(path)
         if not mode_of(mode).writes:
-            gapless = more.get("gapless", self.gapless)
+            gapless = bool(more.get("gapless", self.gapless))
             return GfsFile(self, self.client.open(path, "rb", 0, gapless=gapless), block_size, **more)
         open_file: Callable[[], Any] = functools.partial(self.client.open, path, mode)
         if "r" in mode:  # fsspec does not add such a file to the transaction
             return GfsWriter(self, open_file(), block_size, **more | {"autocommit": True})
         return GfsWriter(self, self._with_parents(path, open_file), block_size, **more)
 
-    def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
-        with self.client.open(self._strip_protocol(path), "rb", 0, gapless=start is None and end is None) as file:
+    def cat_file(self, path: str, start: int | None = None, end: int | None = None, **more: Any) -> bytes:
+        gapless = bool(more.get("gapless", self.gapless)) or (start is None and end is None)
+        with self.client.open(self._strip_protocol(path), "rb", 0, gapless=gapless) as file:
             start, end, _step = slice(start, end).indices(file.seek(0, os.SEEK_END))
             return file.pread(max(end - start, 0), start)
 

@@ -84,6 +84,7 @@ FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "file_write": (c_int64, [c_void_p, c_uint64, c_void_p, c_size_t]),
     "file_sync": (c_int, [c_void_p]),
     "file_size": (c_int64, [c_void_p]),
+    "file_has_read_gap": (c_int, [c_void_p]),
     "file_stat": (c_int, [c_void_p, POINTER(CInfo)]),
     "file_truncate": (c_int, [c_void_p, c_uint64]),
     "file_close": (c_int, [c_void_p]),

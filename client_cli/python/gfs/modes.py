@@ -17,9 +17,10 @@ class Mode(NamedTuple):
     writes: bool
     appends: bool
     binary: bool
+    warns_of_gaps: bool = False  # the program has not said whether it wants them
 
 
-def mode_of(text: str, gapless: bool = False) -> Mode:
+def mode_of(text: str, gapless: bool | None = False) -> Mode:
     if not isinstance(text, str):
         raise TypeError(f"a mode is text, as 'rb', not {text!r}")
     letters = set(text)
@@ -30,4 +31,5 @@ def mode_of(text: str, gapless: bool = False) -> Mode:
     how = {"r": WRITE if both else READ, "w": REPLACE, "x": CREATE_NEW, "a": CREATE}[way]
     if gapless and how != READ:
         raise ValueError(f"a gapless file is read-only, so its mode cannot be {text!r}")
-    return Mode(READ_GAPLESS if gapless else how, way == "r" or both, way != "r" or both, way == "a", "b" in letters)
+    return Mode(READ_GAPLESS if gapless else how, way == "r" or both, way != "r" or both, way == "a", "b" in letters,
+                gapless is None and how == READ)

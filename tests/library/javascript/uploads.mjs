@@ -16,6 +16,15 @@ const parts = {
     assert.equal((await gfs.read(path, 0)).length, size);
     assert.equal((await buffer(gfs.createReadStream(path, { start: size - 3 }))).length, 3);
     await assert.rejects(gfs.open(path, "w", { gapless: true }), /read-only/);
+    const warnings = [];
+    process.removeAllListeners("warning").on("warning", ({ message }) => warnings.push(message));
+    for (const options of [{ gapless: false }, undefined]) {
+      const file = await gfs.open(path, "r", options);
+      await file.read();
+      await file.read();
+      await file.close();
+    }
+    assert.match(warnings.join("\n"), /^[^\n]*gapless: true[^\n]*$/);
     process.stdout.write(whole);
   },
   async work() {
