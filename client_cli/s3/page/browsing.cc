@@ -93,19 +93,25 @@ void make_inert(HttpResponse& response, std::string_view name, bool is_download)
       "style-src 'unsafe-inline'; frame-ancestors 'none'";
 }
 
+// A key that is limited to a bucket finds only that bucket, so its user starts there.
+Task<std::string> find_home(Visit& visit) {
+  const std::string root = visit.call.shared.settings.root;
+  const std::array<std::string, 2> tops{root, std::string(client::kDefaultS3Root)};
+  for (const std::string& top : tops) {
+    if (!visit.shows(top) || co_await visit.call.objects.look(top).outcome()) break;
+    const bus::ListObjects ask{.top = top, .shallow = true, .limit = 2};
+    const Result<bus::ListObjects::Reply> page = co_await visit.call.objects.list(ask).outcome();
+    if (page && page->entries.size() == 1) co_return transfer::join(top, without_slash(page->entries.front().key));
+  }
+  co_return root;
+}
+
 }  // namespace
 
 Task<HttpResponse> describe_session(Visit& visit) {
   const bool is_restricted = co_await is_restricted_key(visit);
-  const std::string& root = visit.call.shared.settings.root;
-  std::string home = root;
-  if (is_restricted) {
-    // A key that is limited to a bucket finds only that bucket, so its user starts there.
-    const bus::ListObjects ask{.top = root, .shallow = true, .limit = 2};
-    const Result<bus::ListObjects::Reply> page = co_await visit.call.objects.list(ask).outcome();
-    if (page && page->entries.size() == 1 && !co_await visit.call.objects.look(root).outcome())
-      home = transfer::join(root, without_slash(page->entries.front().key));
-  }
+  std::string home = visit.call.shared.settings.root;
+  if (is_restricted) home = co_await find_home(visit);
   co_return json_response({{"key", visit.grant.id}, {"home", encoded(home)}, {"is_restricted", is_restricted}});
 }
 

@@ -1,5 +1,5 @@
-// The requests of the page that change files. None replaces a file without the parameter `replace`, and none deletes
-// past the trash without `permanently`.
+// The requests of the page that change files. None replaces a file unless the parameter `replace` has its ETag. None
+// deletes past the trash without `permanently`, or the contents of a folder without `recursive`.
 #pragma once
 
 #include "client_cli/s3/page/visit.h"

@@ -5,6 +5,7 @@
 #include "bus/dial_errors.h"
 #include "client_cli/client/transfer/paths.h"
 #include "client_cli/client/trash/trashed_databases.h"
+#include "client_cli/client/trash/trashed_parents.h"
 
 namespace gfs::s3::page {
 
@@ -74,8 +75,11 @@ WallMs wall_clock_offset(const bus::ListTrash::Reply& page) {
 // Creates the parents that are missing. The master follows no symbolic link for a restore.
 Task<std::vector<std::string>> restore_to(client::Filesystem& filesystem, TrashItem item, std::string path) {
   if (path == item.path) (void)co_await client::later_companions(filesystem, item, false);
+  if (!co_await filesystem.exists(transfer::parent_of(path))) co_await client::restore_parents(filesystem, path);
   (void)co_await filesystem.restore_trash(item.item, path, true);
-  co_return co_await client::restore_companions(filesystem, std::move(item), std::move(path));
+  // The item has left the trash, so an error would invite a second attempt that cannot succeed.
+  auto warnings = co_await client::restore_companions(filesystem, std::move(item), std::move(path)).outcome();
+  co_return warnings ? *std::move(warnings) : std::vector{warnings.error().message};
 }
 
 }  // namespace

@@ -19,6 +19,7 @@ struct Advice {
 constexpr auto kAdvice = std::to_array<Advice>({
     {kAccessDenied, "If you need this, ask an administrator for another access key."},
     {kBeingWritten, "Try again when that program has closed the file."},
+    {kChanged, "It was not replaced. Look at it, and try again."},
     {kEntityTooLarge, "Use `gfs-cli put` or an S3 client for larger files."},
     {kExists, "Choose another name."},
     {kExpiredLink, "Ask its sender for a new link."},

@@ -14,6 +14,7 @@ using Json = nlohmann::ordered_json;
 
 inline constexpr ErrorCode kMissing{404, "Missing"};
 inline constexpr ErrorCode kNeedsConfirmation{409, "NeedsConfirmation"};
+inline constexpr ErrorCode kChanged{409, "Changed"};
 inline constexpr ErrorCode kBeingWritten{409, "BeingWritten"};
 inline constexpr ErrorCode kRestrictedKey{403, "RestrictedKey"};
 

@@ -61,6 +61,8 @@ Result<> complete_page(const Typed& typed, Options& options) {
   if (state_directory().empty())
     return fail(Code::invalid_argument, "HOME is not set: name the page's certificate with --certificate");
   options.page_certificate = state_directory() + "/gfs/page.pem";
+  std::error_code ignored;  // writing the certificate reports it
+  std::filesystem::create_directories(state_directory() + "/gfs", ignored);
   return {};
 }
 

@@ -273,6 +273,51 @@ class Page(unittest.TestCase):
         browser.sees("#notice", "was deleted")
         self.assertNotIn(b"old.txt", self.cli("ls", "/s3/site"))
 
+    def test_questions_come_before_a_loss(self):
+        browser, paths = self.browser, ["/s3/site/both/a/1.txt", "/s3/site/both/a/2.txt", "/s3/site/both/b/3.txt"]
+        for path in paths:
+            file = self.work / path.removeprefix("/s3/site/")
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text("new")
+            self.cli("mkdir", "-p", os.path.dirname(path))
+            self.cli("put", "-", path, stdin=b"old")
+        self.cli("setpolicy", "/s3/site/both/b", "--trash", "off")
+        browser.sign_in(self.site, add_access_key(self.cluster, "member", "--bucket", "site"))
+        browser.drop(self.work / "both")
+        browser.choose("Skip all")
+        browser.sees("#upload-summary", "3 skipped")
+        browser.drop(self.work / "both/a", self.work / "both/b")
+        browser.sees("#upload-summary", "3 of 3 files uploaded")
+        self.cli("setpolicy", "/s3/site/b", "--trash", "off")
+        for path in paths:
+            (self.work / path.removeprefix("/s3/site/")).write_text("newer")
+        browser.drop(self.work / "both/a", self.work / "both/b")
+        browser.choose("Replace all")
+        browser.sees(".question", "its contents will be lost")
+        browser.choose("Skip")
+        browser.sees("#upload-summary", "2 of 3 files uploaded")
+        self.assertEqual(self.cli("cat", *paths, "/s3/site/a/2.txt", "/s3/site/b/3.txt"), b"oldoldoldnewernew")
+
+        browser.get(f"{self.site}/a#")
+        browser.sees("#trouble", "does not exist")
+        browser.get(f"{self.site}/a")
+        browser.click("Actions for 1.txt")
+        browser.choose("Rename")
+        browser.until("document.activeElement.value === '1.txt'")
+        browser.type("2", Keys.ENTER)
+        browser.choose("Replace")
+        browser.until("$('#entries').children.length === 1")
+        browser.click("Actions for 2.txt")
+        browser.choose("Delete")
+        browser.sees(".question", "cannot restore it")
+        browser.choose("Delete")
+        browser.sees("#notice", "moved to the trash")
+        browser.click("Sign out")
+        browser.sees("#login", "Sign in")
+        browser.get(f"{self.site}&key={self.owner[0]}&secret={self.owner[1]}")
+        browser.sees("#who", self.owner[0])
+        self.assertNotIn(self.owner[1], browser.current_url)
+
     def test_a_machine_goes_off_during_an_upload(self):
         browser, large = self.browser, self.work / "large.bin"
         large.write_bytes(os.urandom(200 * MIB))

@@ -27,6 +27,9 @@ class Page(BucketCase):
     def visitor(self, name, *options):
         return Visitor(self.page, add_access_key(self.cluster, name, *options))
 
+    def etag(self, path):
+        return unquote(self.owner.do("GET", "target", path=path)["etag"])
+
     def test_pages_have_every_name_once_in_both_directions(self):
         names = [f"{number:03}.jpg" for number in range(230)]
         for name in names:
@@ -49,20 +52,25 @@ class Page(BucketCase):
         self.assertTrue(self.owner.read(path) == self.get("new/a.bin") == data)
         part = self.owner.follow(self.owner.do("GET", "entry", path=path)["link"], {"Range": "bytes=5-9"})
         self.assertEqual((part.status, part.body), (206, data[5:10]))
-        self.owner.do("POST", "rename", path=f"{self.top}/b", to=path, replace=1)
+        outdated = self.etag(f"{self.top}/b")
+        self.assertEqual(self.owner.ask("PUT", "file", b"other", path=path, replace=outdated).error, (409, "Changed"))
+        self.assertEqual(self.owner.ask("POST", "rename", path=f"{self.top}/b", to=path, replace=outdated).error,
+                         (409, "Changed"))
+        self.owner.do("POST", "rename", path=f"{self.top}/b", to=path, replace=self.etag(path))
         self.assertEqual(self.owner.read(path), b"other")
         [replaced] = self.owner.do("GET", "trash", path=self.top)["items"]
         self.assertEqual((replaced["path"], replaced["size"]), (path, len(data)))
         self.cli("setpolicy", self.top, "--trash", "off")
         self.assertEqual(self.owner.ask("POST", "delete", path=path).error, (409, "NeedsConfirmation"))
-        self.assertEqual(self.owner.do("POST", "delete", path=f"{self.top}/new", permanently=1), {})
+        self.assertNotEqual(self.owner.ask("POST", "delete", path=f"{self.top}/new", permanently=1).status, 200)
+        self.assertEqual(self.owner.do("POST", "delete", path=f"{self.top}/new", permanently=1, recursive=1), {})
         self.assertEqual(self.owner.names(self.top), [])
 
     def test_the_trash_and_snapshots_bring_contents_back(self):
         path = f"{self.top}/notes.txt"
         self.put("notes.txt", b"first")
         self.cli("snapshot", "create", self.top, "monday")
-        self.owner.do("PUT", "file", b"second", path=path, replace=1)
+        self.owner.do("PUT", "file", b"second", path=path, replace=self.etag(path))
         [version] = self.owner.do("GET", "versions", path=path)["versions"]
         self.assertEqual((version["snapshot"], self.owner.follow(version["link"]).body), ("monday", b"first"))
         item = self.owner.do("POST", "delete", path=path)
@@ -71,6 +79,24 @@ class Page(BucketCase):
         self.owner.do("POST", "restore", path=f"{path}.old", **item)
         self.assertEqual((self.get("notes.txt"), self.get("notes.txt.old")), (b"third", b"second"))
         self.assertEqual(self.owner.ask("POST", "restore", path=f"{path}.2", **item).error, (404, "Missing"))
+
+    def test_a_restore_brings_back_the_policy_of_its_folder(self):
+        path = f"{self.top}/folder/a.txt"
+        self.cli("mkdir", f"{self.top}/folder")
+        self.cli("setpolicy", f"{self.top}/folder", "--quota-files", "77")
+        self.put("folder/a.txt")
+        item = self.owner.do("POST", "delete", path=path)
+        self.cli("rm", "-r", f"{self.top}/folder")
+        self.owner.do("POST", "restore", path=path, **item)
+        self.assertIn(b"77", self.cli("getpolicy", f"{self.top}/folder"))
+
+    def test_a_gateway_for_the_whole_cluster_leads_a_key_to_its_bucket(self):
+        key = add_access_key(self.cluster, "member", "--bucket", self.bucket)
+        with Gateway(self.cluster, *PAGE, "--root", "/") as whole:
+            self.assertEqual(Visitor(whole.page, key).do("GET", "session")["home"], self.top)
+            self.cli("put", "-", "/outside", stdin=b"secret")
+            item = Visitor(whole.page, self.owner_key).do("POST", "delete", path="/outside")
+        self.assertEqual(self.owner.ask("POST", "restore", path=f"{self.top}/inside", **item).error, (404, "Missing"))
 
     def test_a_database_is_restored_with_its_log(self):
         with contextlib.closing(sqlite3.connect(self.work / "a.db", isolation_level=None)) as database:
@@ -103,7 +129,8 @@ class Page(BucketCase):
         self.assertEqual((reader.names("/s3"), reader.read(path)), ([self.bucket], b"data"))
         self.assertFalse(reader.do("GET", "list", path=self.top)["is_writable"])
         stranger = self.visitor("stranger", "--bucket", "elsewhere")
-        changes = [("PUT", "file", {"replace": 1}), ("POST", "delete", {}), ("POST", "rename", {"to": f"{path}2"}),
+        changes = [("PUT", "file", {"replace": self.etag(path)}), ("POST", "delete", {}),
+                   ("POST", "rename", {"to": f"{path}2"}),
                    ("POST", "folder", {"path": f"{path}2"})]
         reads = [("GET", "list", {"path": self.top}),
                  *(("GET", name, {"seconds": 9}) for name in ("entry", "text", "link"))]
@@ -136,7 +163,7 @@ class Page(BucketCase):
         for path in ("/private/a", f"{self.top}/../../private/a", f"{self.top}/link/a", "/s3x", "",
                      f"{self.top}/.gfs-x"):
             for method, name, values in (("GET", "text", {}), ("GET", "link", {"seconds": 9}), ("POST", "delete", {}),
-                                         ("PUT", "file", {"replace": 1}), ("POST", "folder", {"path": f"{path}2"}),
+                                         ("PUT", "file", {}), ("POST", "folder", {"path": f"{path}2"}),
                                          ("POST", "rename", {"path": f"{self.top}/b", "to": f"{path}2"})):
                 self.assertIn(self.owner.ask(method, name, **{"path": path} | values).status, (400, 403, 404),
                               (name, path))

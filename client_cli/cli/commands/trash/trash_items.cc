@@ -1,6 +1,5 @@
 #include "client_cli/cli/commands/trash/trash_items.h"
 
-#include <map>
 #include <optional>
 
 #include "base/text.h"
@@ -74,18 +73,7 @@ Result<> warn_of_enclosing_tree(Session& session, const std::string& path) {
 }
 
 Result<> restore_parents(Session& session, const std::string& path) {
-  std::map<std::string, TrashItem> parents;
-  Result<> walked = walk_trash(session, true, [&](const TrashItem& item, std::int64_t now_ms, std::int64_t) {
-    if (item.until_ms <= now_ms || !is_empty_directory(item) || !path.starts_with(item.path + "/")) return true;
-    if (TrashItem& latest = parents[item.path]; item.removed_ms >= latest.removed_ms) latest = item;
-    return true;
-  });
-  for (const auto& [above, item] : parents) {
-    const Result<FileInfo> restored =
-        session.run<FileInfo>([&](Filesystem& filesystem) { return filesystem.restore_trash(item.item, above, true); });
-    if (!restored && restored.error().code != Code::already_exists) return fail(restored.error());
-  }
-  return walked;
+  return session.run<void>([&](Filesystem& filesystem) { return client::restore_parents(filesystem, path); });
 }
 
 Result<> restore_companions(Session& session, const TrashItem& database, const std::string& target) {

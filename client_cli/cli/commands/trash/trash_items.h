@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client_cli/cli/session/session.h"
+#include "client_cli/client/trash/trashed_parents.h"
 
 namespace gfs::cli {
 
@@ -17,7 +18,7 @@ using TrashItem = bus::ListTrash::Item;
 using VisitTrash = std::function<bool(const TrashItem& item, std::int64_t now_ms, std::int64_t ahead)>;
 Result<> walk_trash(Session& session, bool for_change, const VisitTrash& visit, bool undeleted = false);
 
-inline bool is_empty_directory(const TrashItem& item) { return item.files == 0 && item.directories == 1; }
+using client::is_empty_directory;
 // Of two items with one path, the later one is restored, unless it is an empty directory that would hide data.
 inline bool is_better_to_restore(const TrashItem& one, const TrashItem& other) {
   return std::pair(!is_empty_directory(one), one.removed_ms) >= std::pair(!is_empty_directory(other), other.removed_ms);
@@ -29,7 +30,6 @@ std::string item_text(InodeId item);
 Result<TrashItem> find_in_trash(Session& session, const std::string& text, bool to_restore = false);
 // Warns if a directory above the path was removed after the last item at or below it.
 Result<> warn_of_enclosing_tree(Session& session, const std::string& path);
-// Restores the missing directories above a path that the trash has as empty items, with their policies and modes.
 Result<> restore_parents(Session& session, const std::string& path);
 // Runs client::restore_companions(), and prints its warnings.
 Result<> restore_companions(Session& session, const TrashItem& database, const std::string& target);

@@ -49,7 +49,7 @@ async function rename(path, entry) {
   const to = join(parentOf(path), name), target = await get("target", { path: to });
   const replace = target.is_file && entry.type !== "directory";
   if (replace && !await askToReplace(name, target, { Replace: true })) return;
-  await post("rename", { path, to, replace });
+  await post("rename", { path, to, replace: replace && target.etag });
 }
 
 async function remove(path, entry) {
@@ -60,9 +60,9 @@ async function remove(path, entry) {
   if (permanently && !await confirm("This folder has no trash, so you cannot undo this.", "Delete permanently")) return;
   if (!permanently && session.is_restricted &&
     !await confirm("It will go to the trash, but your access key cannot restore it.", "Delete")) return;
-  const { item, until } = await post("delete", { path, permanently });
+  const { item, until } = await post("delete", { path, permanently, recursive: isDirectory });
   const action = item && button("Undo", reported(() => restore({ item, until, path })));
-  notify([name, item ? " was moved to the trash." : " was deleted."], { action });
+  notify([name, item || !permanently ? " was moved to the trash." : " was deleted."], { action });
 }
 
 export async function createFolder(directory) {

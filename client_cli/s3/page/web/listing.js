@@ -92,6 +92,8 @@ export function showListing(path, signal) {
   byId("nothing").textContent = "";
   let etag = "", rows = showRows(path, { entries: [] }, new Map());
   acceptUploads(null);
+  byId("writing").hidden = byId("pager").hidden = true;
+  byId("hint").textContent = "";
   async function load() {
     try {
       const response = await send("GET", "list", { path, from, descending }, { signal, headers: { "if-none-match": etag } });

@@ -10,6 +10,7 @@ export function decoded(text) {
   return text.replace(/(%[0-9a-f]{2})+/gi, (run) => new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes(run)));
 }
 
-// The values must be encoded already. `true` gives only the name, and an empty value is left out.
+// The values must be encoded already. `true` gives only the name, and an empty value is left out. A value that was typed
+// into the address can contain `#`, which would cut a request's path short.
 export const query = (values) => Object.entries(values).filter(([, value]) => value || value === 0)
-  .map(([name, value]) => value === true ? name : `${name}=${value}`).join("&");
+  .map(([name, value]) => value === true ? name : `${name}=${value}`).join("&").replaceAll("#", "%23");

@@ -43,6 +43,12 @@ async function signIn(key, secret) {
 export async function requireSession() {
   const { key = "", secret = "" } = route();
   if (key || secret) go({ key: "", secret: "" }, { replace: true });
+  // A browser does not load the page again for a link that differs only in its fragment.
+  addEventListener("hashchange", (event) => {
+    if (!route().secret) return;
+    event.stopImmediatePropagation();
+    location.reload();
+  });
   byId("leave").onclick = () => {
     endSession();
     location.replace(location.pathname);

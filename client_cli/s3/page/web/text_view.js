@@ -48,15 +48,16 @@ export function textView(path, isAtEnd, { onRange, onProblem, signal }) {
     if (bytes.length > 0 && room > 0) append(bytes.subarray(0, room));
     const isWhole = start === begin && end === total;
     onRange(isWhole ? size(total) : `The ${isAtEnd ? "last" : "first"} ${size(end - start)} of ${size(total)}`, isWhole);
-    return end < total && (isAtEnd || end - start < SHOWN_BYTES);
+    if (!isAtEnd && end < total && end - start >= SHOWN_BYTES) polling.abort();
+    return end < total && !polling.signal.aborted;
   }
 
-  const binary = new AbortController();
+  const polling = new AbortController();
   const report = (error) => {
-    if (error?.code === "NotText") binary.abort();
+    if (error?.code === "NotText") polling.abort();
     onProblem(error);
   };
-  signal.addEventListener("abort", () => binary.abort());
-  const again = poll(async () => await readPiece() && again(), report, PERIOD_MS, binary.signal);
+  signal.addEventListener("abort", () => polling.abort());
+  const again = poll(async () => await readPiece() && again(), report, PERIOD_MS, polling.signal);
   return view;
 }

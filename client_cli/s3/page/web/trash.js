@@ -11,14 +11,15 @@ const SHOWN = 200;
 // A restore never replaces a file, so it asks for another name instead.
 export async function restore({ item, until, path }) {
   for (let target = path; ;) {
+    let note = "Another file or folder has this name now. Choose a new name.";
     try {
       const { warnings } = await post("restore", { item, until, path: target });
       return notify([shownName(target), " was restored.", warnings.map((text) => ` ${visible(text)}.`)]);
     } catch (error) {
-      if (error.code !== "Exists") throw error;
+      if (error.code === "Refused") note = `It was not restored: ${visible(error.message)}.`;
+      else if (error.code !== "Exists") throw error;
     }
-    const name = await askName(["Restore ", shownName(nameOf(path))], "Restore", nameOf(target),
-      "Another file or folder has this name now. Choose a new name.");
+    const name = await askName(["Restore ", shownName(nameOf(path))], "Restore", nameOf(target), note);
     if (!name) return undefined;
     target = join(parentOf(path), name);
   }

@@ -80,7 +80,7 @@ export class UploadQueue {
       job.sent = sent;
       this.#onChange();
     };
-    await upload({ path, replace: target.exists }, file, onProgress, signal);
+    await upload({ path, replace: target.etag }, file, onProgress, signal);
     ++this.totals.stored;
   }
 
