@@ -228,9 +228,12 @@ class Page(BucketCase):
             self.assertLessEqual({"small", "large", "s3"}, set(owner.names("/")))
             token = {"Authorization": f"Bearer {self.cluster.invite('reader', 'viewer')}"}
             url = f"http://127.0.0.1:{self.cluster.master.port + 4}/browse?path="
-            wait_for("the link",
-                     lambda: fetch("GET", url + "/small", headers=token).json["file_pages"] == [gateway.page])
-            self.assertIn(gateway.page, fetch("GET", url + self.top, headers=token).json["file_pages"])
+
+            def links(path):
+                return set(fetch("GET", url + path, headers=token).json["file_pages"])
+
+            wait_for("the links", lambda: {gateway.page, self.page} <= links(self.top))
+            self.assertEqual({gateway.page, self.page} & links("/small"), {gateway.page})
 
 
 class Start(unittest.TestCase):

@@ -28,8 +28,9 @@ function row(directory, entry, isWritable) {
   };
   const more = button("⋯", reported(() => chooseAction(path, entry, isWritable)),
     { className: "more", ariaLabel: `Actions for ${visible(decoded(entry.name))}`, hidden: isDirectory && !isWritable });
-  return element("li", { className: `line ${kind}` }, link, element("small", {}, !isDirectory && size(entry.size)),
-    element("time", { className: "optional" }, date(entry.mtime_ms)), more);
+  return element("li", { className: isDirectory ? "line directory" : "line" }, link,
+    element("small", {}, !isDirectory && size(entry.size)), element("time", { className: "optional" }, date(entry.mtime_ms)),
+    more);
 }
 
 // Rows that have not changed stay, with their pictures and the focus. `before` and the result map entries to rows.
