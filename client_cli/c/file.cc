@@ -257,10 +257,21 @@ Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file) {
   co_return client::FileMap(chunk_size, gaps, info.begin, 0);
 }
 
+// The layouts lack the gaps of deleted chunks, without which the offsets shift whenever retention runs.
+Task<client::FileMap> find_gaps_after_retention(std::shared_ptr<client::File> file) {
+  client::Context& context = static_cast<client::OpenFile&>(*file).context();
+  const bus::MountLook ask{.inode = file->info().inode, .wants = bus::MountLook::kGaps};
+  const bus::MountLook::Reply reply = co_await context.master.ask(ask, "open " + file->info().path, context.deadline());
+  if ((reply.gaps.empty() && reply.expired_gaps == 0) || co_await starts_with_record(file)) co_return client::FileMap();
+  co_return client::FileMap(context.master.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
+}
+
 Task<gfs_file*> open(Filesystem& filesystem, c::Core core, std::string path, int how) {
-  if (how == GFS_READ_GAPLESS) {
+  if (how == GFS_READ_GAPLESS || how == GFS_READ_AS_MOUNT) {
     std::shared_ptr<client::File> file = co_await filesystem.open(std::move(path), Filesystem::Open::read);
-    client::FileMap gaps = co_await find_gaps(file);
+    const bool has_deleted_gaps = how == GFS_READ_AS_MOUNT && file->info().begin > 0;
+    Task<client::FileMap> finding = has_deleted_gaps ? find_gaps_after_retention(file) : find_gaps(file);
+    client::FileMap gaps = co_await std::move(finding);
     co_return new gfs_file{std::move(core), std::move(file), std::nullopt, std::move(gaps)};
   }
   if (how < GFS_READ || how > GFS_REPLACE) co_await fail(Code::invalid_argument, "{} is no way to open a file", how);

@@ -238,12 +238,13 @@ GFS_API int gfs_copy(gfs_client* client, const char* source, const char* target,
  * shows the file as it was when it was opened, plus the changes made through this handle. */
 typedef enum gfs_how {
   GFS_READ = 0,
-  GFS_WRITE = 1,       /* read and write an existing file */
-  GFS_CREATE = 2,      /* read and write; create the file if it is missing */
-  GFS_CREATE_NEW = 3,  /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
-  GFS_REPLACE = 4,     /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
-  GFS_READ_GAPLESS = 5 /* read as a mount does: data, offsets and size leave out the gaps. A file of framed records
+  GFS_WRITE = 1,        /* read and write an existing file */
+  GFS_CREATE = 2,       /* read and write; create the file if it is missing */
+  GFS_CREATE_NEW = 3,   /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
+  GFS_REPLACE = 4,      /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
+  GFS_READ_GAPLESS = 5, /* read as a mount does: data, offsets and size leave out the gaps. A file of framed records
                         * keeps its gaps, so that the offsets of its records stay valid */
+  GFS_READ_AS_MOUNT = 6 /* the same, but offsets also leave out the gaps of chunks that retention has deleted */
 } gfs_how;
 GFS_API gfs_file* gfs_file_open(gfs_client* client, const char* path, int how);
 GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t size);

@@ -486,7 +486,7 @@ class Program(MountTest):
 
         self.assertIn("not mounted", remount("ro"))
         self.run_program("-o", f"key={cluster.key},ro", self.remote, self.path)
-        self.assertIn("started read-only", remount("rw"))
+        self.assertIn("mount it again", remount("rw"))
         self.assertTrue(unmount(self.path))
         self.run_program("-o", f"key={cluster.key}", self.remote, self.path)
         if os.geteuid() != 0:

@@ -2,6 +2,7 @@
 
 import asyncio
 import io
+import json
 import os
 import pickle
 import shutil
@@ -110,6 +111,25 @@ class Uploads(ClusterTest):
         self.append("/log", b"more")
         self.check_reads(pieces[0][:1000] + b"more")
         self.assertRaises(ValueError, self.client.open, "/log", "r+", gapless=True)
+
+    def test_retention_shifts_no_offset(self):
+        pieces = [os.urandom(7_000_000).hex().encode() for _ in range(9)]
+        for piece in pieces:
+            self.append("/log", piece)
+        self.cluster.cli("setpolicy", "/log", "--keep", "1MiB")
+        wait_for("retention", lambda: json.loads(self.cluster.cli("--json", "stat", "/log").stdout).get("begin"), 120)
+        fs, content, kept = GfsFileSystem(self.cluster.address), b"".join(pieces), 4 * len(pieces[0])
+        self.assertEqual((fs.size("/log"), fs.cat_file("/log", kept, kept + 9)), (len(content), content[kept:kept + 9]))
+        self.assertRaises(gfs.Error, fs.cat_file, "/log", kept - 1, kept + 9)
+
+    def test_an_unreachable_log_hides_no_name(self):
+        for _ in range(5):
+            self.append("/log", b"x" * 14_000_000)
+        for server in self.cluster.chunkservers:
+            server.kill()
+        fs = GfsFileSystem(self.cluster.address, timeout=1)
+        self.assertEqual([(one["name"], one["size"]) for one in fs.ls("/")], [("/log", None)])
+        self.assertRaises(gfs.Error, fs.size, "/log")
 
     def test_framed_records_keep_their_offsets_in_a_copy(self):
         offsets = [self.client.append("/log", b"x" * 14_000_000) for _ in range(5)]

@@ -1,4 +1,4 @@
-"""S12: every stoppage of work sends one alert and one resolution, and nothing else does (README.md)."""
+"""Every stoppage of work sends one alert and one resolution, and nothing else does (S12 in README.md)."""
 
 import argparse
 import random

@@ -46,6 +46,8 @@ Task<Object> Objects::look(std::string path, Use use) {
   object.appends = reply.record.appends;
   object.takes_tags = reply.record.takes_claims;
   object.writable = reply.writable;
+  object.is_in_snapshot = reply.record.read_only;
+  object.is_hard_linked = object.kind == Object::Kind::file && reply.record.links > 1;
   object.epoch = bus::epoch_of(reply.stamp);
   if (use) object.content = reader;
   for (const bus::ExtendedAttribute& one : reply.xattrs) {

@@ -20,6 +20,8 @@ struct Object : bus::ListObjects::Entry {
   std::string tags = {}, public_key = {};       // bus::kTagsXattr and bus::kPublicXattr
   bool writable = false;                        // the client's key has a role that may write
   std::shared_ptr<VersionReader> content = {};  // if look() had a `use`
+  bool is_in_snapshot = false;
+  bool is_hard_linked = false;
 };
 
 class Objects {

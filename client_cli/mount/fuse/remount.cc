@@ -47,7 +47,7 @@ Result<> remount(const Options& options) {
   if (!mounted || mounted->type != "fuse.gfs") return fail(Code::not_found, "gfs is not mounted on {}", path);
   // MS_BIND changes only the flags of this mount point, so the file system's own flag still tells how its process started.
   if (!options.read_only && (mounted->options + ",").starts_with("ro,"))
-    return fail(Code::read_only, "this mount was started read-only; unmount it and mount it again");
+    return fail(Code::read_only, "the whole file system is read-only, not only this mount point; mount it again");
   const unsigned long flags = restrictions_after(options, status.f_flag) | (options.read_only ? MS_RDONLY : 0);
   if (::mount(nullptr, path.c_str(), nullptr, MS_REMOUNT | MS_BIND | flags, nullptr) == 0) return {};
   if (errno == EBUSY) return fail(Code::conflict, "a file on this mount is open for writing");

@@ -160,6 +160,10 @@ class Client(Connection):
                 return transfer.copy(source, target)
             return transfer.save(source, target)
 
+    def _open_as_mount(self, path: Path) -> files.RawFile:
+        mode = modes.mode_of("rb")._replace(how=modes.READ_AS_MOUNT)
+        return files.RawFile(self._use(), path_of(path), mode, "rb")
+
     @overload
     def open(self, path: Path, mode: modes.Text = "r", buffering: int = -1, encoding: str | None = None,
              errors: str | None = None, newline: str | None = None, *, gapless: bool | None = None) -> files.TextFile: ...

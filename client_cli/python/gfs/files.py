@@ -3,6 +3,7 @@
 import atexit
 import contextlib
 import ctypes
+import inspect
 import io
 import operator
 import os
@@ -42,9 +43,12 @@ def warn_of_gap(handle: Handle, name: str) -> bool:
     """Warn if a read has returned the zeros of a gap, and return whether it has."""
     if not call("file_has_read_gap", handle, waits=False):
         return False
+    level, frame = 1, inspect.currentframe()
+    while frame and frame.f_globals.get("__package__") == __package__:
+        level, frame = level + 1, frame.f_back
     warnings.warn(f"{name} was appended to, and a read has returned zeros for a gap between its chunks. "
                   "Open it with gapless=True to leave the gaps out, or with gapless=False to keep them.",
-                  RuntimeWarning, stacklevel=2)
+                  RuntimeWarning, stacklevel=level)
     return True
 
 

@@ -23,8 +23,8 @@ from fsspec.utils import stringify_path
 
 from .batches import SMALL, Batch
 from .client import Client
-from .errors import InvalidArgument, NotADirectory, NotAllowed, NotFound
-from .files import PIECE, protect
+from .errors import Error, InvalidArgument, NotADirectory, NotAllowed, NotFound
+from .files import PIECE, RawFile, protect
 from .fsspec_files import GfsFile, GfsWriter, details_of
 from .info import Info
 from .modes import mode_of
@@ -63,7 +63,8 @@ class GfsFileSystem(AbstractFileSystem):
     root_marker = "/"
 
     def __init__(self, masters: str | None = None, *, key: str | None = None, shadows: str | None = None,
-                 timeout: float = 30.0, auto_mkdir: bool = True, gapless: bool = True, **more: Any) -> None:
+                 timeout: float = 30.0, auto_mkdir: bool = True, gapless: bool | None = None,
+                 **more: Any) -> None:
         super().__init__(**more)
         self.masters = masters
         self.auto_mkdir = auto_mkdir
@@ -100,9 +101,9 @@ class GfsFileSystem(AbstractFileSystem):
         return self._details(target) | {"islink": True, "destination": self.client.readlink(info.path)}
 
     def _details(self, info: Info) -> dict[str, Any]:
-        if not (self.gapless and info.may_have_gaps):
+        if self.gapless is False or not info.may_have_gaps:
             return details_of(info)
-        with self.client.open(info.path, "rb", 0, gapless=True) as file:
+        with self._open_raw(info.path, self.gapless) as file:
             return details_of(file.stat())
 
     def _listed(self, info: Info) -> dict[str, Any]:
@@ -110,6 +111,10 @@ class GfsFileSystem(AbstractFileSystem):
             return self._resolved(info)
         except (*MISSING, NotAllowed):
             return details_of(info)  # a link that dangles, or leaves the key's directory, has the type "link"
+        except Error:
+            if not info.may_have_gaps:
+                raise
+            return details_of(info) | {"size": None}  # one unreachable log must not hide its whole directory
 
     def _type(self, path: str, follow_symlinks: bool = True) -> str | None:
         try:
@@ -277,16 +282,18 @@ class GfsFileSystem(AbstractFileSystem):
     def _open(self, path: str, mode: str = "rb", block_size: int | None = None, **more: Any) -> GfsFile | GfsWriter:
         path = self._strip_protocol(path)
         if not mode_of(mode).writes:
-            gapless = bool(more.get("gapless", self.gapless))
-            return GfsFile(self, self.client.open(path, "rb", 0, gapless=gapless), block_size, **more)
+            return GfsFile(self, self._open_raw(path, more.get("gapless", self.gapless)), block_size, **more)
         open_file: Callable[[], Any] = functools.partial(self.client.open, path, mode)
         if "r" in mode:  # fsspec does not add such a file to the transaction
             return GfsWriter(self, open_file(), block_size, **more | {"autocommit": True})
         return GfsWriter(self, self._with_parents(path, open_file), block_size, **more)
 
+    def _open_raw(self, path: str, gapless: bool | None) -> RawFile:
+        return self.client._open_as_mount(path) if gapless is None else self.client.open(path, "rb", 0, gapless=gapless)
+
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **more: Any) -> bytes:
-        gapless = bool(more.get("gapless", self.gapless)) or (start is None and end is None)
-        with self.client.open(self._strip_protocol(path), "rb", 0, gapless=gapless) as file:
+        gapless = True if start is None and end is None else more.get("gapless", self.gapless)
+        with self._open_raw(self._strip_protocol(path), gapless) as file:
             start, end, _step = slice(start, end).indices(file.seek(0, os.SEEK_END))
             return file.pread(max(end - start, 0), start)
 

@@ -2,7 +2,7 @@
 
 from typing import Literal, NamedTuple
 
-READ, WRITE, CREATE, CREATE_NEW, REPLACE, READ_GAPLESS = range(6)  # gfs_how
+READ, WRITE, CREATE, CREATE_NEW, REPLACE, READ_GAPLESS, READ_AS_MOUNT = range(7)  # gfs_how
 
 Text = Literal["r", "rt", "tr", "w", "wt", "tw", "x", "xt", "tx", "a", "at", "ta", "r+", "+r", "rt+", "r+t", "w+", "+w",
                "wt+", "w+t", "x+", "+x", "xt+", "x+t", "a+", "+a", "at+", "a+t"]

@@ -33,7 +33,8 @@ Json entry_json(const Visit& visit, const std::string& path, const bus::ListObje
 Task<bool> is_writable(Visit& visit, std::string directory) {
   Result<Object> found = co_await visit.call.objects.look(std::move(directory)).outcome();
   if (!found && found.error().code == Code::not_allowed) co_return false;
-  co_return (co_await std::move(found)).writable;
+  const Object object = co_await std::move(found);
+  co_return object.writable && !object.is_in_snapshot;
 }
 
 // The cluster's error for a file that is being rewritten has the same code as that for an outage.

@@ -26,7 +26,8 @@ Task<HttpResponse> check_target(Visit& visit) {
                            {"size", found.size},
                            {"etag", encoded(etag_of(found))},
                            {"mtime_ms", found.mtime_ms},
-                           {"has_trash", has_trash}});
+                           {"is_hard_linked", found.is_hard_linked},
+                           {"has_trash", has_trash && !found.is_hard_linked}});
 }
 
 Task<HttpResponse> upload_file(Visit& visit) {
@@ -67,9 +68,10 @@ Task<HttpResponse> rename_entry(Visit& visit) {
 
 Task<HttpResponse> delete_entry(Visit& visit) {
   const std::string path = co_await visit.entry_path();
-  (void)co_await visit.require(path);
+  const Object found = co_await visit.require(path);
   const bool has_trash = co_await visit.has_trash(transfer::parent_of(path));
-  if (!has_trash && !visit.has("permanently")) co_await reject(kNeedsConfirmation, "this folder has no trash");
+  if ((!has_trash || found.is_hard_linked) && !visit.has("permanently"))
+    co_await reject(kNeedsConfirmation, "{} would not go to the trash", path);
   const bus::Remove::Reply removed = co_await visit.call.filesystem->remove(path, visit.has("recursive"));
   if (removed.item.value == 0) co_return json_response(Json::object());
   co_return json_response(co_await position_in_trash(visit, removed));

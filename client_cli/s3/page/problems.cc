@@ -33,7 +33,9 @@ constexpr auto kAdvice = std::to_array<Advice>({
     {kRestrictedKey, "An administrator creates one with `gfs-cli s3 key add NAME --root /`."},
     {kSlowDown, "Try again in a moment."},
     {kTooManyAttempts, "Wait a minute, and try again."},
-    {kWrongSecret, "Paste both values that `gfs-cli s3 key add` has printed."},
+    {kWrongSecret,
+     "Paste both values that `gfs-cli s3 key add` has printed. If they are right, the gateway has a different secret "
+     "file than that command."},
 });
 
 Problem outage(const Error& error, Attempt attempt) {
@@ -59,6 +61,8 @@ Problem problem_of(const Error& error, Attempt attempt) {
     code = attempt == Attempt::link ? kExpiredLink : kNotSignedIn;
   } else if (error.code == Code::not_found || error.code == Code::already_exists) {
     code = error.code == Code::not_found ? kMissing : kExists;
+  } else if (code.name == kQuotaExceeded.name) {
+    message = fmt::format("a quota is too small for this ({})", message);
   } else if (error.code == Code::refused) {
     return {kAccessDenied.status, "Refused", std::move(message), {}};
   } else if (code.name == kServiceUnavailable.name && error.code != Code::conflict) {

@@ -10,6 +10,7 @@ from urllib.parse import unquote
 from bucket_case import MIB, BucketCase
 from gateways import Gateway, add_access_key
 from harness import SOURCE, Cluster, program, wait_for
+from mounts import Mount
 from visitor import Visitor, fetch, sign_in
 
 PAGE = ("--page", "127.0.0.1:0")
@@ -79,6 +80,17 @@ class Page(BucketCase):
         self.owner.do("POST", "restore", path=f"{path}.old", **item)
         self.assertEqual((self.get("notes.txt"), self.get("notes.txt.old")), (b"third", b"second"))
         self.assertEqual(self.owner.ask("POST", "restore", path=f"{path}.2", **item).error, (404, "Missing"))
+
+    def test_hard_links_and_snapshots_are_described_truly(self):
+        self.put("a")
+        with Mount(self.cluster) as mount:
+            os.link(f"{mount.path}{self.top}/a", f"{mount.path}{self.top}/b")
+        self.assertEqual(self.owner.ask("POST", "delete", path=f"{self.top}/a").error, (409, "NeedsConfirmation"))
+        self.assertFalse(self.owner.do("GET", "target", path=f"{self.top}/a")["has_trash"])
+        self.cli("snapshot", "create", self.top, "linked")
+        with Gateway(self.cluster, *PAGE, "--root", "/") as whole:
+            listed = Visitor(whole.page, self.owner_key).do("GET", "list", path="/.snapshots/linked")
+        self.assertEqual((len(listed["entries"]), listed["is_writable"]), (2, False))
 
     def test_a_restore_brings_back_the_policy_of_its_folder(self):
         path = f"{self.top}/folder/a.txt"

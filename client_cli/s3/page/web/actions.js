@@ -1,6 +1,6 @@
 // What a user can do with one entry: download, share, rename, delete, and fetch earlier contents.
 import { get, post } from "./api.js";
-import { ask, askName, askToReplace } from "./dialogs.js";
+import { HARD_LINKED, ask, askName, askToReplace } from "./dialogs.js";
 import { button, element } from "./dom.js";
 import { count, date, shownName, size } from "./format.js";
 import { notify, reported } from "./messages.js";
@@ -56,13 +56,15 @@ async function remove(path, entry) {
   const name = shownName(entry.name), isDirectory = entry.type === "directory";
   const confirm = (text, label) => ask(["Delete ", name, isDirectory && " with everything in it", "?"], paragraph(text),
     { [label]: true }, { isDangerous: true });
-  const permanently = (await get("target", { path })).has_trash === false;
-  if (permanently && !await confirm("This folder has no trash, so you cannot undo this.", "Delete permanently")) return;
+  const target = await get("target", { path }), permanently = target.has_trash === false;
+  const warning = target.is_hard_linked ? HARD_LINKED : "This folder has no trash, so you cannot undo this.";
+  if (permanently && !await confirm(warning, "Delete permanently")) return;
   if (!permanently && session.is_restricted &&
     !await confirm("It will go to the trash, but your access key cannot restore it.", "Delete")) return;
   const { item, until } = await post("delete", { path, permanently, recursive: isDirectory });
   const action = item && button("Undo", reported(() => restore({ item, until, path })));
   notify([name, item || !permanently ? " was moved to the trash." : " was deleted."], { action });
+  if (action) action.focus();
 }
 
 export async function createFolder(directory) {

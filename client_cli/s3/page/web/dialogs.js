@@ -18,7 +18,10 @@ export function ask(title, content, choices = {}, { isDangerous = false, cancel 
     const form = element("form", { method: "dialog" }, heading, content, element("div", { className: "tools" }, buttons, leave));
     const dialog = element("dialog", { className: "question", ariaLabel: heading.textContent }, form);
     dialog.oncancel = () => { chosen = undefined; };
+    const cancelDialog = () => leave.click();
+    addEventListener("popstate", cancelDialog);
     dialog.onclose = () => {
+      removeEventListener("popstate", cancelDialog);
       dialog.remove();
       resolve(chosen);
     };
@@ -37,9 +40,12 @@ export async function askName(title, label, before = "", note = "") {
   return await answer && input.value !== shown ? encoded(input.value) : undefined;
 }
 
+export const HARD_LINKED = "It will not go to the trash, because its contents stay under another name (a hard link).";
+
 // `target` is the gateway's description of the file that is in the way.
 export function askToReplace(path, target, choices, cancel) {
-  const fate = target.has_trash ? "It will go to the trash." : "This folder has no trash, so its contents will be lost.";
+  const fate = target.has_trash ? "It will go to the trash."
+    : target.is_hard_linked ? HARD_LINKED : "This folder has no trash, so its contents will be lost.";
   const text = `A file with this name exists. It has ${size(target.size)}, and is from ${date(target.mtime_ms)}. ${fate}`;
   return ask(["Replace ", shownName(path), "?"], element("p", {}, text), choices, { isDangerous: true, cancel });
 }

@@ -12,6 +12,11 @@ import { acceptUploads } from "./uploads.js";
 
 const PERIOD_MS = 2000;
 
+// The folder that was shown last, and how far the folders were scrolled when the user left them.
+let lastPath;
+const scrolled = new Map();
+history.scrollRestoration = "manual";  // the browser would scroll before the rows are there
+
 function row(directory, entry, isWritable) {
   const path = join(directory, entry.name), kind = kindOf(entry), isDirectory = kind === "directory";
   const picture = kind === "picture" && route().grid
@@ -52,7 +57,7 @@ function showRows(directory, { entries, is_writable: isWritable }, before) {
 
 // The master has no page numbers, so each entry of the browser's history keeps the starts of the pages before it.
 function showPager(next) {
-  const { from = "", descending } = route(), earlier = history.state ?? [];
+  const { from = "", descending } = route(), earlier = history.state?.earlier ?? [];
   const turn = (start, before) => {
     go({ from: start }, { earlier: before });
     scrollTo(0, 0);
@@ -91,10 +96,15 @@ export function showListing(path, signal) {
   byId("descending").onclick = () => go({ descending: !descending, from: "" }, { earlier: [] });
   byId("entries").className = grid ? "grid" : "";
   byId("nothing").textContent = "";
+  let isNewFolder = path !== lastPath;
+  if (isNewFolder) {
+    scrolled.set(lastPath, scrollY);
+    byId("writing").hidden = byId("pager").hidden = true;
+    byId("hint").textContent = "";
+    lastPath = path;
+  }
   let etag = "", rows = showRows(path, { entries: [] }, new Map());
   acceptUploads(null);
-  byId("writing").hidden = byId("pager").hidden = true;
-  byId("hint").textContent = "";
   async function load() {
     try {
       const response = await send("GET", "list", { path, from, descending }, { signal, headers: { "if-none-match": etag } });
@@ -107,6 +117,8 @@ export function showListing(path, signal) {
         : from ? "There are no further entries." : "This folder is empty.";
       showPager(page.next);
       showTools(path, page.is_writable);
+      if (isNewFolder) scrollTo(0, scrolled.get(path) ?? 0);
+      isNewFolder = false;
     } catch (error) {
       if (error.code !== "Missing" && error.code !== "AccessDenied") throw error;
       etag = "";

@@ -14,8 +14,13 @@ function prepareTheme() {
   const system = matchMedia("(prefers-color-scheme: dark)"), { classList } = document.documentElement;
   const setDark = (isDark) => press("dark", classList.toggle("dark", isDark));
   system.onchange = () => setDark(system.matches);
-  byId("dark").onclick = () => setDark(!classList.contains("dark"));
-  setDark(system.matches);
+  byId("dark").onclick = () => {
+    const isDark = !classList.contains("dark");
+    setDark(isDark);
+    if (isDark === system.matches) localStorage.removeItem("gfs dark");
+    else localStorage.setItem("gfs dark", isDark);
+  };
+  setDark((localStorage.getItem("gfs dark") ?? String(system.matches)) === "true");
 }
 
 // Links to the folders above the path, up to the session's home.

@@ -17,7 +17,14 @@ export function folderAddress(path) {
 }
 
 // `earlier` has the starts of the pages before this one.
-export function go(changes, { replace = false, earlier = history.state } = {}) {
-  history[replace ? "replaceState" : "pushState"](earlier, "", address({ ...route(), ...changes }));
+export function go(changes, { replace = false, earlier = history.state?.earlier } = {}) {
+  const followsFolder = replace ? history.state?.followsFolder : Boolean(changes.open);
+  history[replace ? "replaceState" : "pushState"]({ earlier, followsFolder }, "", address({ ...route(), ...changes }));
   dispatchEvent(new Event("hashchange"));
+}
+
+// Leaves no entry in the history, so that the back button then leaves the folder.
+export function leaveViewer() {
+  if (history.state?.followsFolder) history.back();
+  else go({ open: "" }, { replace: true });
 }

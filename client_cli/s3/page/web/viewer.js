@@ -6,7 +6,7 @@ import { date, shownName, size } from "./format.js";
 import { isLogName, kindOf } from "./kinds.js";
 import { showProblem } from "./messages.js";
 import { join } from "./paths.js";
-import { go, route } from "./route.js";
+import { go, leaveViewer, route } from "./route.js";
 import { textView } from "./text_view.js";
 
 const PAGES_SEARCHED = 20;
@@ -82,7 +82,7 @@ export function showViewer(directory, name, signal) {
     const arrow = byId({ ArrowLeft: "viewer-previous", ArrowRight: "viewer-next" }[event.key]);
     if (arrow && !arrow.hidden && !event.altKey) arrow.click();
   };
-  viewer.onclose = () => viewer.open || !route().open || go({ open: "" }, { replace: true });
+  viewer.onclose = () => viewer.open || !route().open || leaveViewer();
   if (!viewer.open) {
     for (const id of ["viewer-previous", "viewer-next"]) byId(id).hidden = true;
     viewer.showModal();
