@@ -89,13 +89,6 @@ async function openIfFile(path, signal) {
 }
 
 export function showListing(path, signal) {
-  const { from, descending, grid } = route();
-  press("as-grid", Boolean(grid));
-  press("descending", Boolean(descending));
-  byId("as-grid").onclick = () => go({ grid: !grid }, { replace: true });
-  byId("descending").onclick = () => go({ descending: !descending, from: "" }, { earlier: [] });
-  byId("entries").className = grid ? "grid" : "";
-  byId("nothing").textContent = "";
   let isNewFolder = path !== lastPath;
   if (isNewFolder) {
     scrolled.set(lastPath, scrollY);
@@ -103,6 +96,13 @@ export function showListing(path, signal) {
     byId("hint").textContent = "";
     lastPath = path;
   }
+  const { from, descending, grid } = route();
+  press("as-grid", Boolean(grid));
+  press("descending", Boolean(descending));
+  byId("as-grid").onclick = () => go({ grid: !grid }, { replace: true });
+  byId("descending").onclick = () => go({ descending: !descending, from: "" }, { earlier: [] });
+  byId("entries").className = grid ? "grid" : "";
+  byId("nothing").textContent = "";
   let etag = "", rows = showRows(path, { entries: [] }, new Map());
   acceptUploads(null);
   async function load() {
