@@ -166,7 +166,8 @@ class Client(Connection):
 
     @overload
     def open(self, path: Path, mode: modes.Text = "r", buffering: int = -1, encoding: str | None = None,
-             errors: str | None = None, newline: str | None = None, *, gapless: bool | None = None) -> files.TextFile: ...
+             errors: str | None = None, newline: str | None = None, *,
+             gapless: bool | None = None) -> files.TextFile: ...
 
     @overload
     def open(self, path: Path, mode: modes.Reading | modes.Writing, buffering: Literal[0], *,
