@@ -132,6 +132,9 @@ void ChunkWatch::check_first_activation(ChunkHandle handle) {
 void ChunkWatch::note_members(const master::ReconfigureOp& op) {
   const std::optional<master::Chunk> chunk = state_.chunks().find(op.handle);
   if (!chunk || chunk->configuration.version != op.from) return;
+  // A chunk can be repaired, and lose another replica, between two looks.
+  if (std::ranges::count_if(op.members, [this](ServerId id) { return ran_.contains(id); }) >= 3)
+    short_since_.erase(op.handle);
   const master::Configuration& before = chunk->configuration;
   const auto sound = std::ranges::count_if(
       op.members, [&](ServerId id) { return before.has(id) && is_steady(id) && !before.joins(id); });
@@ -182,6 +185,10 @@ void ChunkWatch::find_short_chunks() {
              return fresh != nullptr && fresh->id.nil() && fresh->up() && fresh->name() == known->second.name;
            });
   };
+  ran_.clear();
+  for (const auto& [id, server] : state_.servers()) {
+    if (runs(id)) ran_.insert(id);
+  }
   for (const auto& [handle, chunk] : live_chunks()) {
     if (chunk.configuration.unwritten || std::ranges::count_if(chunk.configuration.members, runs) >= 3) continue;
     short_since_[handle] = earlier.contains(handle) ? earlier.at(handle) : site_.now();

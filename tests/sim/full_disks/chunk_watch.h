@@ -60,6 +60,7 @@ class ChunkWatch {
   std::map<ChunkHandle, std::set<ServerId>> ever_members_;
   std::map<ChunkHandle, Instant> entitled_at_;  // when a chunk last took space to which the reserve does not apply
   std::map<ChunkHandle, Instant> short_since_;
+  std::set<ServerId> ran_;                                  // at the last look for short chunks
   std::map<ServerId, std::vector<ChunkHandle>> unchecked_;  // background copies, by target
   Instant copied_at_{}, whole_at_{};
   std::uint64_t new_chunks_ = 0, new_with_two_ = 0, copies_ = 0;
