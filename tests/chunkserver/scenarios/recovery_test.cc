@@ -370,12 +370,13 @@ TEST_F(RecoveryScenario, GatheredBlocksSoonLeaveADiskThatIsLowOnSpace) {
   ASSERT_TRUE(configure(1, {0}, true) && write({0}, 1, 0, std::string(200000, 'x')));
   ASSERT_TRUE(world.run(master.endpoint.call(master.peers.at(id_of(1)), bus::CloneChunk{chunk, member(0), 0})));
   const auto gathered = [&] {
-    return std::ranges::any_of(nodes[1]->platter.files(), [](const auto& path) { return path.ends_with(".copy"); });
+    return std::ranges::any_of(nodes[1]->platter.files(),
+                               [](const auto& path) { return path.starts_with("chunks/") && path.ends_with(".copy"); });
   };
   world.run_for(1min);
   ASSERT_TRUE(gathered());
   nodes[1]->platter.set_capacity(nodes[1]->platter.used() + 1000);
-  EXPECT_TRUE(until([&] { return !gathered(); }, 1min));
+  EXPECT_TRUE(until([&] { return !gathered(); }, 5s));
 }
 
 // E1: if the answer to an order is lost, the next order continues from the steps that were completed.
