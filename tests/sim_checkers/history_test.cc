@@ -155,7 +155,9 @@ TEST(Mutants, HaveUniqueNamesAndExistingFaults) {
     Plan plan;
     if (mutant.tune != nullptr) mutant.tune(plan);
     // Mounts race with each other, so some of their mutants need no faults.
-    EXPECT_TRUE(plan.mount || (plan.site || plan.mirror || plan.guarantees || plan.load) == mutant.faults.empty())
+    const bool is_live = plan.procedures.size() == 1 && *plan.procedures.begin() == "live";
+    const bool has_own_simulation = plan.site || plan.mirror || plan.guarantees || plan.load || is_live;
+    EXPECT_TRUE(plan.mount || has_own_simulation == mutant.faults.empty())
         << mutant.name << " needs either faults or a simulation of its own";
     for (const std::string& fault : mutant.faults) EXPECT_TRUE(kFaultClasses.contains(fault)) << fault;
     EXPECT_EQ(find_mutant(mutant.name), &mutant);
