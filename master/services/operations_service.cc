@@ -177,9 +177,12 @@ Task<bus::AskStop::Reply> OperationsService::ask_stop(bus::AskStop ask, bus::Cal
     const bool touched = std::ranges::any_of(ask.servers, [&](ServerId one) { return configuration.has(one); });
     if (!touched || configuration.unwritten) return;
     ++reply.chunks;
+    // A chunk whose copy has joined needs no room, although the draining server has not left it yet.
+    const auto stays = [&](ServerId one) { return !is_among(ask.servers, one) && servers_.up(one, now()); };
+    const bool needs_copy = std::cmp_less(std::ranges::count_if(configuration.members, stays), chunk.goal);
     if (chunk.goal > takers) {
       ++reply.unplaceable;
-    } else if (drains && repair_.planner().targets(handle, chunk, now()).with_room == 0) {
+    } else if (drains && needs_copy && repair_.planner().targets(handle, chunk, now()).with_room == 0) {
       ++reply.without_room;
     }
     if (drains) {
