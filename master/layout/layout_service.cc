@@ -112,11 +112,11 @@ Task<bus::LocatePacked::Reply> LayoutService::locate_packed(bus::LocatePacked as
 template <class Ask, class Reply>
 Task<Reply> LayoutService::with_room(Task<Reply> (LayoutService::*locate)(Ask, bus::Caller), Ask ask,
                                      bus::Caller caller) {
-  while (true) {
+  for (PurgeWait::Waiter waiter;;) {
     Result<Reply> located = co_await (this->*locate)(ask, caller).outcome();
     const Code code = located ? Code::ok : located.error().code;
     const bool may_lack_space = code == Code::not_enough_servers || code == Code::no_space;
-    if (!may_lack_space || !co_await layout_.purges.pause(ask.inode)) co_return std::move(located);
+    if (!may_lack_space || !co_await layout_.purges.pause(ask.inode, waiter)) co_return std::move(located);
   }
 }
 

@@ -4,12 +4,20 @@
 
 namespace gfs::master {
 
-Task<bool> PurgeWait::pause(InodeId file) {
+Task<bool> PurgeWait::pause(InodeId file, Waiter& waiter) {
   constexpr Duration kPauseForPurge = 500ms;
+  constexpr int kLastTries = 4;
   const std::size_t servers = servers_for(file);
   const Instant now = executor_.now();
-  if (!is_any_room_coming(servers) || now >= shortages_.try_emplace(servers, now).first->second + kLongest)
-    co_return false;
+  if (is_any_room_coming(servers)) {
+    if (now >= shortages_.try_emplace(servers, now).first->second + kLongest) co_return false;
+    waiter.last_tries = kLastTries;
+  } else {
+    // The room may have come during the last try, or a moment earlier on other servers than on those of the chunk. A client
+    // that has waited beyond its deadline would not try again.
+    if (waiter.last_tries == 0) co_return false;
+    --waiter.last_tries;
+  }
   PROBE("a writer waited for a purge");
   waiting_until_ = now + 2 * kPauseForPurge;
   co_await executor_.sleep(kPauseForPurge);
@@ -17,8 +25,8 @@ Task<bool> PurgeWait::pause(InodeId file) {
 }
 
 Task<> PurgeWait::wait(InodeId file) {
-  while (is_coming(servers_for(file), state_.chunk_size())) {
-    if (!co_await pause(file)) co_return;
+  for (Waiter waiter; is_coming(servers_for(file), state_.chunk_size());) {
+    if (!co_await pause(file, waiter)) co_return;
   }
 }
 

@@ -23,8 +23,12 @@ class PurgeWait {
   PurgeWait(const MasterState& state, const ChunkPlacer& placer, Executor& executor)
       : state_(state), placer_(placer), executor_(executor) {}
 
+  // Belongs to one request.
+  struct Waiter {
+    int last_tries = 0;  // that are left for the time when the room has come
+  };
   // After a failure for lack of space: pauses for a moment and returns true if another try is worth it.
-  Task<bool> pause(InodeId file);
+  Task<bool> pause(InodeId file, Waiter& waiter);
   // Waits until a new chunk of the file fits, or waiting is useless.
   Task<> wait(InodeId file);
   // The same, but only if a member has just refused a write to this chunk for lack of space.

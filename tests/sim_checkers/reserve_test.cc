@@ -180,6 +180,26 @@ TEST_F(Reserve, AWriterWaitsBeyondItsDeadlineOnlyIfAPurgeWillMakeRoom) {
   EXPECT_GT(world.now() - begun, 20s);
 }
 
+TEST_F(Reserve, AWriterThatHasWaitedIsNotRefusedWhenOtherServersGetRoomFirst) {
+  plan.deadline = 5s;
+  fill(12);
+  ASSERT_TRUE(world.run(filesystem->create_snapshot(clip(0), "/copy")));
+  const std::shared_ptr<client::File> file =
+      world.run(filesystem->open(clip(0), client::Filesystem::Open::create)).value();
+  const auto members = world.run(filesystem->chunks(clip(0)))->at(0).members;
+  for (removed = 1; removed < written; ++removed) ASSERT_TRUE(world.run(ClusterTest::read(*filesystem, clip(removed))));
+  for (removed = 1; removed < written; ++removed) ASSERT_TRUE(world.run(filesystem->remove_now(clip(removed))));
+  for (int i = 0; i < 4; ++i) {
+    const auto is_here = [i](const auto& one) { return one.address.contains(fmt::format("cs{}", i)); };
+    const bool is_late = is_here(members.at(0)) || is_here(members.at(1));
+    cluster->disk(i).set_capacity(cluster->disk(i).used() + kMiB / 4);
+    world.after(is_late ? 13500ms : 12s, [this, i] { cluster->disk(i).set_capacity(kDisk); });
+  }
+  world.run_for(2s);
+  const Result<> changed = world.run(file->write(0, Bytes::of(std::string("new"))), 120s);
+  EXPECT_TRUE(changed) << changed.error().text();
+}
+
 TEST_F(Reserve, AWriterThatNeedsNoSpaceDoesNotWaitForAPurge) {
   fill(12);
   const std::shared_ptr<client::File> file =
