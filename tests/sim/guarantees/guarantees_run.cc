@@ -2,6 +2,7 @@
 
 #include <sstream>
 
+#include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/backup/restore.h"
@@ -40,7 +41,10 @@ class Outages {
     for (const auto& feature : features_) {
       if (!name.ends_with("restore")) beside.spawn(feature->during_outage());
     }
-    if (name == "late_restore") (void)co_await restore_late(stage_, std::bind_front(&Outages::lose_masters, this));
+    if (name == "late_restore") {
+      (void)co_await restore_late(stage_, std::bind_front(&Outages::lose_masters, this));
+      co_await op_.command("check the files in doubt", std::bind_front(&Outages::confirm_doubts, this));
+    }
     if (name == "continuous_restore") co_await restore_continuous();
     if (name == "power_cut") co_await cut_power(0);
     if (name == "one_stays_off") co_await leave_one_off();
@@ -150,8 +154,9 @@ class Outages {
   // The warning stays, and fails the next inspection, if it names a file without a reason.
   Task<> confirm_doubts(client::Filesystem& filesystem) {
     for (const bus::Diagnose::Finding& finding : (co_await filesystem.diagnose()).findings) {
-      if (finding.code == "GFS_FILES_IN_DOUBT" && has_reason_for_each(finding.text))
-        co_await filesystem.mute(finding.code, 1s);
+      if (finding.code != "GFS_FILES_IN_DOUBT") continue;
+      log::info("files_in_doubt", {{"text", finding.text}});
+      if (has_reason_for_each(finding.text)) co_await filesystem.mute(finding.code, 1s);
     }
   }
 
