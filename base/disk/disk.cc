@@ -12,6 +12,17 @@ Future<void> File::write_direct(std::uint64_t offset, std::vector<Bytes> parts) 
   return write(offset, concatenate(parts));
 }
 
+Future<void> File::punch(std::uint64_t offset, std::uint64_t size) {
+  return write(offset, Bytes::of(std::string(size, '\0')));
+}
+
+Future<std::vector<bool>> File::holes(std::uint64_t /*unit*/) {
+  Promise<std::vector<bool>> none;
+  Future<std::vector<bool>> future = none.future();
+  none.set(std::vector<bool>());
+  return future;
+}
+
 Bytes File::concatenate(const std::vector<Bytes>& parts) {
   if (parts.size() == 1) return parts.front();
   std::string whole;

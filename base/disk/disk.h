@@ -72,6 +72,10 @@ class File {
   virtual Task<StepsDone> run(std::vector<Step> steps);
   // Gives an empty file this many zeros, without holes: they take their space on the disk.
   virtual Task<> allocate(std::uint64_t size);
+  // As write() of zeros within the file, but it frees their space if the file system can.
+  virtual Future<void> punch(std::uint64_t offset, std::uint64_t size);
+  // Returns for each `unit` bytes of the file whether they are a hole. Whatever is missing at the end is not known as one.
+  virtual Future<std::vector<bool>> holes(std::uint64_t unit);
   virtual Future<void> truncate(std::uint64_t size) = 0;
   virtual Future<std::uint64_t> size() = 0;
   // Starts writing to the disk, so that the next sync has less to do. Promises nothing.
@@ -118,7 +122,7 @@ class Disk {
   virtual Future<void> make_directories(std::string path) = 0;
   virtual Future<void> rename(std::string source, std::string target) = 0;
   // Creates or replaces the target with the current bytes of the source. They are durable after a File::sync() of the
-  // target, as written ones. If the file system can, both files share the blocks until one of them changes.
+  // target, as written ones. Holes stay holes. If the file system can, both files share the blocks until one changes.
   virtual Future<void> clone(std::string source, std::string target) = 0;
   // A file or an empty directory.
   virtual Future<void> remove(std::string path) = 0;

@@ -160,6 +160,86 @@ Result<> sync_data(const Descriptor& file) {
   return {};
 }
 
+Result<> set_length(const Descriptor& file, off_t size) {
+  while (::ftruncate(file.number(), size) != 0) {
+    if (errno != EINTR) return errno_failure(errno, "truncate", file.path());
+  }
+  return {};
+}
+
+Result<> write_fully(const Descriptor& file, std::string_view bytes, off_t offset, std::string_view verb) {
+  while (!bytes.empty()) {
+    const ssize_t put = ::pwrite(file.number(), bytes.data(), bytes.size(), offset);
+    if (put < 0 && errno == EINTR) continue;
+    if (put < 0) return errno_failure(errno, verb, file.path());
+    if (put == 0) return fail(Code::io_error, "cannot {} {}: the disk accepts no more data", verb, file.path());
+    bytes.remove_prefix(static_cast<std::size_t>(put));
+    offset += put;
+  }
+  return {};
+}
+
+struct Extent {
+  off_t begin = 0, end = 0;
+};
+
+// The first data in [offset, size); it begins at `size` if there is none. Whatever is not known counts as data.
+Extent next_data(const Descriptor& file, off_t offset, off_t size) {
+  const off_t begin = ::lseek(file.number(), offset, SEEK_DATA);
+  if (begin < 0) return {errno == ENXIO ? size : offset, size};
+  const off_t end = ::lseek(file.number(), begin, SEEK_HOLE);
+  return {std::min(begin, size), end > begin ? std::min(end, size) : size};
+}
+
+// The kernel copies, or else this function continues where the kernel has stopped.
+Result<> copy_extent(const Descriptor& source, const Descriptor& target, Extent extent, std::string_view verb) {
+  const auto next_size = [&extent](std::size_t most) {
+    return std::min(most, static_cast<std::size_t>(extent.end - extent.begin));
+  };
+  for (off_t write_at = extent.begin; extent.begin < extent.end;) {
+    const ssize_t put =
+        ::copy_file_range(source.number(), &extent.begin, target.number(), &write_at, next_size(kCopyAtOnce), 0);
+    if (put < 0 && errno == EINTR) continue;
+    if (put < 0 && code_of(errno) == Code::no_space) return errno_failure(errno, verb, target.path());
+    if (put <= 0) break;
+  }
+  std::vector<char> buffer(next_size(kPlainRead));
+  while (extent.begin < extent.end) {
+    const ssize_t got = ::pread(source.number(), buffer.data(), next_size(buffer.size()), extent.begin);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return errno_failure(errno, "read", source.path());
+    if (got == 0) return fail(Code::io_error, "cannot read {}: it has become shorter", source.path());
+    const std::string_view bytes(buffer.data(), static_cast<std::size_t>(got));
+    if (Result<> written = write_fully(target, bytes, extent.begin, verb); !written) return written;
+    extent.begin += got;
+  }
+  return {};
+}
+
+// If the file system cannot punch, for whatever reason, writing zeros does it or gives the error.
+Result<> punch_file(const Descriptor& file, Extent range) {
+  if (::fallocate(file.number(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, range.begin, range.end - range.begin) == 0)
+    return {};
+  const std::string zeros(kPlainRead, '\0');
+  for (off_t at = range.begin; at < range.end; at += std::ssize(zeros)) {
+    const std::string_view part = std::string_view(zeros).substr(0, static_cast<std::size_t>(range.end - at));
+    if (Result<> written = write_fully(file, part, at, "write"); !written) return written;
+  }
+  return {};
+}
+
+std::vector<bool> holes_of(const Descriptor& file, off_t size, off_t unit) {
+  const auto units_to = [unit](off_t offset) { return (offset + unit - 1) / unit; };
+  std::vector<bool> holes(static_cast<std::size_t>(units_to(size)), true);
+  for (off_t at = 0; at < size;) {
+    const Extent data = next_data(file, at, size);
+    if (data.begin == size) break;
+    std::fill(holes.begin() + data.begin / unit, holes.begin() + units_to(data.end), false);
+    at = units_to(data.end) * unit;
+  }
+  return holes;
+}
+
 }  // namespace
 
 std::unexpected<Error> errno_failure(int number, std::string_view verb, std::string_view path) {
@@ -168,8 +248,7 @@ std::unexpected<Error> errno_failure(int number, std::string_view verb, std::str
   return fail(code_of(number), "cannot {} {}: {}", verb, path, why);
 }
 
-// Shares blocks if the file system can. Otherwise the kernel copies, or else this function does. Each way continues
-// where the one before stopped.
+// Shares blocks if the file system can, and otherwise copies all but the holes.
 Result<> clone_file(const Descriptor& source, const Descriptor& target) {
   struct stat from{};
   struct stat to{};
@@ -177,34 +256,14 @@ Result<> clone_file(const Descriptor& source, const Descriptor& target) {
   if (::fstat(target.number(), &to) != 0) return errno_failure(errno, "look at", target.path());
   const std::string verb = fmt::format("clone {} to", source.path());
   if (from.st_dev == to.st_dev && from.st_ino == to.st_ino) return errno_failure(EINVAL, verb, target.path());
-  while (::ftruncate(target.number(), 0) != 0) {
-    if (errno != EINTR) return errno_failure(errno, verb, target.path());
-  }
+  if (Result<> emptied = set_length(target, 0); !emptied) return emptied;
   if (::ioctl(target.number(), FICLONE, source.number()) == 0) return {};
-  off_t read_at = 0;
-  off_t write_at = 0;
-  while (true) {
-    ssize_t put = ::copy_file_range(source.number(), &read_at, target.number(), &write_at, kCopyAtOnce, 0);
-    if (put < 0 && errno == EINTR) continue;
-    if (put < 0 && code_of(errno) == Code::no_space) return errno_failure(errno, verb, target.path());
-    if (put <= 0) break;
+  for (off_t at = 0; at < from.st_size;) {
+    const Extent data = next_data(source, at, from.st_size);
+    if (Result<> copied = copy_extent(source, target, data, verb); !copied) return copied;
+    at = data.end;
   }
-  std::vector<char> buffer(kPlainRead);
-  while (true) {
-    ssize_t got = ::pread(source.number(), buffer.data(), buffer.size(), read_at);
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return errno_failure(errno, "read", source.path());
-    if (got == 0) return {};
-    for (ssize_t done = 0; done < got;) {
-      ssize_t put =
-          ::pwrite(target.number(), buffer.data() + done, static_cast<std::size_t>(got - done), read_at + done);
-      if (put < 0 && errno == EINTR) continue;
-      if (put < 0) return errno_failure(errno, verb, target.path());
-      if (put == 0) return fail(Code::io_error, "cannot {} {}: the disk accepts no more data", verb, target.path());
-      done += put;
-    }
-    read_at += got;
-  }
+  return set_length(target, from.st_size);
 }
 
 // Copies bytes in the page cache directly: passing the read to a worker and back costs more than the copy. The kernel
@@ -328,14 +387,26 @@ Task<> PosixFile::allocate(std::uint64_t size) {
   if (!allocated) co_await File::allocate(size);
 }
 
+Future<void> PosixFile::punch(std::uint64_t offset, std::uint64_t size) {
+  return workers_->run<void>([file = descriptor_, writable = writable_, offset, size]() -> Result<> {
+    if (!writable) return fail(Code::read_only, "{} was opened for reading", file->path());
+    return punch_file(*file, {static_cast<off_t>(offset), static_cast<off_t>(offset + size)});
+  });
+}
+
+Future<std::vector<bool>> PosixFile::holes(std::uint64_t unit) {
+  return workers_->run<std::vector<bool>>([file = descriptor_, unit]() -> Result<std::vector<bool>> {
+    Result<std::uint64_t> size = size_of(*file);
+    if (!size) return fail(std::move(size));
+    return holes_of(*file, static_cast<off_t>(*size), static_cast<off_t>(unit));
+  });
+}
+
 Future<void> PosixFile::truncate(std::uint64_t size) {
   return workers_->run<void>([file = descriptor_, writable = writable_, size]() -> Result<> {
     if (!writable) return fail(Code::read_only, "{} was opened for reading", file->path());
     if (size > kOffsetMax) return fail(Code::too_large, "cannot set the length of {} to {}", file->path(), size);
-    while (::ftruncate(file->number(), static_cast<off_t>(size)) != 0) {
-      if (errno != EINTR) return errno_failure(errno, "truncate", file->path());
-    }
-    return {};
+    return set_length(*file, static_cast<off_t>(size));
   });
 }
 

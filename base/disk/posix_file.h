@@ -56,6 +56,8 @@ class PosixFile final : public File {
   Task<> write_durably(std::uint64_t offset, Bytes bytes) override;
   Task<StepsDone> run(std::vector<Step> steps) override;
   Task<> allocate(std::uint64_t size) override;
+  Future<void> punch(std::uint64_t offset, std::uint64_t size) override;
+  Future<std::vector<bool>> holes(std::uint64_t unit) override;
   Future<void> truncate(std::uint64_t size) override;
   Future<std::uint64_t> size() override;
   Future<void> write_back() override;

@@ -112,10 +112,10 @@ std::uint64_t SimFileData::uncached(std::uint64_t offset, std::uint64_t size) co
 void SimFileData::share(const SimFileData& source, std::uint64_t size) {
   pages_.reserve((size + kPage - 1) / kPage);
   for (std::uint64_t number = 0; number * kPage < size; ++number) {
-    save(number);
     auto found = source.pages_.find(number);
-    SimPage& page = pages_[number];
-    if (found != source.pages_.end()) page = found->second;
+    if (found == source.pages_.end() || found->second.size() == 0) continue;
+    save(number);
+    SimPage& page = pages_[number] = found->second;
     page.resize(std::min(kPage, size - number * kPage));
     allocated_ += blocks(page.size());
   }
@@ -137,6 +137,32 @@ void SimFileData::truncate(std::uint64_t size) {
     cut_pages(size);
   }
   size_ = size;
+}
+
+void SimFileData::punch(std::uint64_t offset, std::uint64_t size) {
+  const std::uint64_t end = offset + size;
+  for (auto at = pages_.lower_bound(offset / kPage); at != pages_.end() && at->first * kPage < end; ++at) {
+    SimPage& page = at->second;
+    const std::uint64_t first = at->first * kPage;
+    const std::uint64_t from = std::max(offset, first) - first, to = end - first;
+    if (from >= page.size()) continue;
+    save(at->first);
+    if (to >= page.size()) {
+      resize(page, from);
+    } else {
+      page.write(from, std::string(to - from, '\0'));
+    }
+  }
+}
+
+std::vector<bool> SimFileData::holes(std::uint64_t unit) const {
+  std::vector<bool> holes((size_ + unit - 1) / unit, true);
+  for (const auto& [number, page] : pages_) {
+    if (page.size() == 0) continue;
+    const std::uint64_t last = (number * kPage + page.size() - 1) / unit;
+    for (std::uint64_t one = number * kPage / unit; one <= last && one < holes.size(); ++one) holes[one] = false;
+  }
+  return holes;
 }
 
 void SimFileData::sync() {

@@ -177,6 +177,24 @@ class SimFile final : public File {
     return mount_->begin<void>(Kind::write, path_, std::move(work));
   }
 
+  Future<void> punch(std::uint64_t offset, std::uint64_t size) override {
+    if (node_->errors.write) return refuse<void>(Kind::write);
+    SimMount::Work<void> work = [mount = mount_.get(), node = node_, path = path_, writable = writable_, offset,
+                                 size](bool part) -> Result<> {
+      if (!writable) return fail(Code::read_only, "{} was opened for reading", path);
+      mount->platter().punch(*node, offset, part ? mount->random().below(size + 1) : size);
+      return {};
+    };
+    return mount_->begin<void>(Kind::write, path_, std::move(work));
+  }
+
+  Future<std::vector<bool>> holes(std::uint64_t unit) override {
+    SimMount::Work<std::vector<bool>> work = [node = node_, unit](bool) -> Result<std::vector<bool>> {
+      return node->data.holes(unit);
+    };
+    return mount_->begin<std::vector<bool>>(Kind::look, path_, std::move(work));
+  }
+
   Future<std::uint64_t> size() override {
     SimMount::Work<std::uint64_t> work = [node = node_](bool) -> Result<std::uint64_t> { return node->data.size(); };
     return mount_->begin<std::uint64_t>(Kind::look, path_, std::move(work));

@@ -217,6 +217,12 @@ Result<> SimPlatter::truncate(Node& node, std::uint64_t size) {
   return {};
 }
 
+void SimPlatter::punch(Node& node, std::uint64_t offset, std::uint64_t size) {
+  const std::uint64_t before = node.data.allocated();
+  node.data.punch(offset, size);
+  if (node.linked) used_ -= before - node.data.allocated();
+}
+
 void SimPlatter::set_content(Node& node, std::string_view bytes) {
   truncate(node, 0);
   node.data.write(0, bytes);

@@ -49,6 +49,9 @@ class SimFileData {
   // As write(0, source.read(0, size)) into an empty file, without a copy of the bytes.
   void share(const SimFileData& source, std::uint64_t size);
   void truncate(std::uint64_t size);
+  // Zeroes a range within the file, and frees the pages that it covers.
+  void punch(std::uint64_t offset, std::uint64_t size);
+  std::vector<bool> holes(std::uint64_t unit) const;
   void sync();
   // Marks some pages as clean without writing them: later syncs do not write them either.
   void sync_failed(Random& random);
@@ -108,6 +111,7 @@ class SimPlatter {
   // After no_space a part of the bytes may be in the file, as on a real disk.
   Result<> write(Node& node, std::uint64_t offset, std::string_view bytes, Random& random);
   Result<> truncate(Node& node, std::uint64_t size);
+  void punch(Node& node, std::uint64_t offset, std::uint64_t size);
   // Replaces all bytes of a file, durably and regardless of the capacity.
   void set_content(Node& node, std::string_view bytes);
 

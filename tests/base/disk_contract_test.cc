@@ -287,6 +287,24 @@ Task<> clones(Disk& disk) {
 }
 TEST_P(DiskContract, ACloneIsIndependentOfItsSource) { run(clones(disk())); }
 
+Task<> punches(Disk& disk) {
+  constexpr std::size_t kUnit = 64 << 10;
+  std::string content(5 * kUnit, 'x');
+  const std::shared_ptr<File> file = co_await disk.open("source", Disk::Mode::create_new);
+  co_await file->write(0, Bytes::of(content));
+  for (const std::size_t offset : {kUnit - 1, 4 * kUnit - 2}) {
+    co_await file->punch(offset, kUnit + 2);
+    content.replace(offset, kUnit + 2, kUnit + 2, '\0');
+  }
+  co_await disk.clone("source", "target");
+  const std::shared_ptr<File> clone = co_await disk.open("target", Disk::Mode::read);
+  for (const std::shared_ptr<File>& one : {file, clone}) {
+    EXPECT_TRUE((co_await one->read(0, 6 * kUnit)).str() == content);
+    EXPECT_EQ(co_await one->holes(kUnit), (std::vector{false, true, false, false, true}));
+  }
+}
+TEST_P(DiskContract, APunchMakesAHoleThatACloneKeeps) { run(punches(disk())); }
+
 Task<> clones_refused(Disk& disk) {
   std::shared_ptr<File> file = co_await disk.open("file", Disk::Mode::create_new);
   co_await file->write(0, Bytes::of("bytes"));
