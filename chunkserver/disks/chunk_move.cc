@@ -14,7 +14,8 @@ Task<> ChunkMove::copy(Throttle throttle) {
     const Instant begun = executor_.now();
     Bytes bytes = co_await source_.departures().read(departure_, offset);
     const std::uint64_t size = bytes.size();
-    co_await target_.arrivals().write(arrival_, offset, std::move(bytes));
+    const std::uint32_t zeros = co_await source_.reads().written_zeros(handle_, offset, bytes);
+    co_await target_.arrivals().write(arrival_, offset, std::move(bytes), zeros);
     if (throttle) co_await executor_.sleep(throttle(size, executor_.now() - begun));
   }
 }

@@ -233,10 +233,10 @@ Task<std::vector<BlockAtHand>> DiskSet::begin_copy(ChunkHandle handle) {
   co_return co_await stack->store.copies().begin_copy(handle);
 }
 
-Task<> DiskSet::copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes,
-                            std::vector<std::uint32_t> checksums) {
+Task<> DiskSet::copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums,
+                            std::uint32_t written_zeros) {
   co_await takes_mutations(handle);
-  co_await store_of(handle).copies().copy_blocks(handle, first, std::move(bytes), std::move(checksums));
+  co_await store_of(handle).copies().copy_blocks(handle, first, std::move(bytes), std::move(checksums), written_zeros);
 }
 
 Task<> DiskSet::install_copy(ChunkHandle handle, Version promised, CopyTarget target) {

@@ -76,6 +76,7 @@ class DiskSet {
 
   // The level of the masters' log. The stores write newer formats only once it shows that no rollback can follow.
   void set_log_level(std::uint32_t level) { log_level_ = level; }
+  std::uint32_t log_level() const { return log_level_; }
 
   // How far the disks in use have come, for the master.
   std::vector<bus::DiskProgress> progress() const;
@@ -132,7 +133,8 @@ class DiskSet {
   Task<std::vector<BlockAtHand>> begin_copy(ChunkHandle handle);
   // Changes the chunk's disk if that helps a copy that needs this many bytes. True: the copy must begin again.
   Task<bool> make_room_for_copy(ChunkHandle handle, std::uint64_t bytes);
-  Task<> copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums);
+  Task<> copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums,
+                     std::uint32_t written_zeros = 0);
   Task<> install_copy(ChunkHandle handle, Version promised, CopyTarget target);
   Task<bus::ReplicaState> fork(ForkSource source, ChunkHandle handle);
   Task<ChunkInfo> restore(ChunkHandle handle, Version at_least);

@@ -47,6 +47,10 @@ class WatchedFile final : public File {
   Future<void> sync() override {
     return disk_.watch(Action::sync, file_->sync(), {std::min(std::exchange(dirty_, 0), kChunkSize), true});
   }
+  Future<void> punch(std::uint64_t offset, std::uint64_t size) override {
+    return disk_.watch(Action::write, file_->punch(offset, size), {size});
+  }
+  Future<std::vector<bool>> holes(std::uint64_t unit) override { return disk_.watch(Action::look, file_->holes(unit)); }
   Future<void> truncate(std::uint64_t size) override { return disk_.watch(Action::write, file_->truncate(size)); }
   Future<std::uint64_t> size() override { return disk_.watch(Action::look, file_->size()); }
   Future<void> write_back() override {

@@ -101,6 +101,27 @@ BlockChange cut_of(std::uint64_t length, const Bytes& last) {
   return change;
 }
 
+BlockChange punch_of(std::uint64_t length, std::uint64_t offset, std::uint64_t size,
+                     const std::map<std::uint32_t, Bytes>& old) {
+  static const std::uint32_t zero_block = crc32c_zeros(kBlockSize);
+  BlockChange change;
+  change.length = length;
+  if (offset >= length) return change;
+  change.first = static_cast<std::uint32_t>(offset / kBlockSize);
+  for (const Piece& piece : pieces_of(offset, std::min(size, length - offset))) {
+    const std::uint32_t had = bytes_in_block(length, piece.block), end = piece.begin + piece.size;
+    if (piece.size == had) {
+      change.checksums.push_back(had == kBlockSize ? zero_block : crc32c_zeros(had));
+      continue;
+    }
+    const auto found = old.find(piece.block);
+    CHECK(found != old.end() && found->second.size() >= had, "a merge needs the old bytes");
+    const std::uint32_t head = crc32c_zeros(piece.size, crc32c(found->second.data(), piece.begin));
+    change.checksums.push_back(crc32c(found->second.data() + end, had - end, head));
+  }
+  return change;
+}
+
 BlockChange change_of(std::uint64_t length, std::uint32_t tail, std::uint64_t offset, const Bytes& bytes,
                       const std::vector<std::uint32_t>& wire, const std::map<std::uint32_t, Bytes>& old) {
   static const std::uint32_t zero_block = crc32c_zeros(kBlockSize);

@@ -59,6 +59,10 @@ std::vector<std::uint32_t> blocks_to_merge(std::uint64_t length, std::uint64_t o
 // Truncates a chunk to `length` bytes. `last`: the verified bytes of the block that is cut in two, if there is one.
 BlockChange cut_of(std::uint64_t length, const Bytes& last);
 
+// Zeroes the part of a range that the chunk has. `old`: the verified bytes of blocks_to_merge().
+BlockChange punch_of(std::uint64_t length, std::uint64_t offset, std::uint64_t size,
+                     const std::map<std::uint32_t, Bytes>& old);
+
 // `tail`: the checksum of the chunk's last block, if that is partial. `wire`: already verified. `old`: the verified
 // bytes of blocks_to_merge(). A gap between the old end and the write is filled with zeros.
 BlockChange change_of(std::uint64_t length, std::uint32_t tail, std::uint64_t offset, const Bytes& bytes,

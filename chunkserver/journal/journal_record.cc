@@ -85,6 +85,8 @@ bool fits_together(const IntentRecord& intent, std::uint64_t blocks) {
       return intent.size <= kRecordsSizeMax && blocks == 0 && intent.carries_bytes;
     case MutationKind::truncate:
       return intent.size == 0 && blocks <= 1 && !intent.carries_bytes;
+    case MutationKind::punch:
+      return intent.size > 0 && intent.size <= kChunkSize - intent.offset && !intent.carries_bytes;
   }
   return false;
 }

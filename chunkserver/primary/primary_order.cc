@@ -223,7 +223,7 @@ bus::ApplyWrite PrimaryOrder::order_for(const PrimaryChunk& chunk, const Ordered
   ask.id = mutation.id;
   ask.what = mutation.what;
   ask.offset = mutation.offset;
-  ask.size = mutation.bytes.size();
+  ask.size = mutation.size();
   ask.digest = mutation.digest;
   ask.count = mutation.count;
   ask.index = mutation.index;
@@ -244,7 +244,7 @@ Task<> PrimaryOrder::apply_there(Chunk chunk, std::shared_ptr<OrderedWrite> writ
   for (int attempt = 0; attempt < settings_.tries;) {
     bus::ApplyWrite ask = order_for(*chunk, *write, with_bytes);
     const Instant ordered = endpoint_.executor().now();
-    const ApplyTimer timer(loads_, other.server, ask.size, ordered);
+    const ApplyTimer timer(loads_, other.server, write->mutation.bytes.size(), ordered);
     Result<bus::ApplyWrite::Reply> reply =
         co_await batcher_.apply({other.control, other.server}, std::move(ask)).outcome();
     counted.hops.add(endpoint_.executor().now() - ordered);
@@ -350,7 +350,7 @@ void PrimaryOrder::confirmed(Chunk chunk, std::shared_ptr<OrderedWrite> write, s
   write->members[member].confirmed = true;
   write->members[member].under_way = false;
   const bool here = write->members.back().confirmed;
-  // Seals, imports and truncations need all members: the mutations after them rely on it.
+  // Seals, imports, truncations and punches need all members: the mutations after them rely on it.
   const bool bytes = write->mutation.what == MutationKind::write || write->mutation.what == MutationKind::append;
   const bool early = bytes && may_acknowledge_alone(*chunk) && !lags(*chunk);
   const bool enough = MUTANT("quorum_acknowledges") &&
@@ -365,11 +365,12 @@ void PrimaryOrder::confirmed(Chunk chunk, std::shared_ptr<OrderedWrite> write, s
 
 void PrimaryOrder::commit(Chunk chunk, const OrderedWrite& write) {
   const Mutation& mutation = write.mutation;
-  const bool bytes = mutation.what == MutationKind::write || mutation.what == MutationKind::append;
+  const bool has_range = mutation.what == MutationKind::write || mutation.what == MutationKind::punch;
+  const bool bytes = has_range || mutation.what == MutationKind::append;
   ++chunk->changes;
-  if (mutation.what == MutationKind::write && !mutation.id.client.nil()) {
+  if (has_range && !mutation.id.client.nil()) {
     bus::WriteChunk::Reply reply{mutation.serial, write.length};
-    chunk->record(mutation.id, {mutation.offset, mutation.bytes.size(), mutation.digest, reply});
+    chunk->record(mutation.id, {mutation.offset, mutation.size(), mutation.digest, reply});
   } else if (mutation.what == MutationKind::append) {
     auto client = chunk->appending.find(mutation.id.client);
     if (client != chunk->appending.end() && --client->second.pending == 0) chunk->appending.erase(client);

@@ -35,6 +35,19 @@ Result<std::optional<bus::WriteChunk::Reply>> recorded(const PrimaryChunk& chunk
   return record.reply;
 }
 
+Mutation mutation_of(const bus::WriteChunk& ask, RequestId id, const StagedBytes& staged) {
+  Mutation mutation;
+  mutation.id = id;
+  mutation.what = ask.punch ? MutationKind::punch : MutationKind::write;
+  mutation.offset = ask.offset;
+  mutation.digest = ask.digest;
+  mutation.bytes = staged.bytes;
+  mutation.checksums = staged.checksums;
+  mutation.sync_follows = ask.sync;
+  if (ask.punch) mutation.hole_size = ask.size;
+  return mutation;
+}
+
 // A write from its arrival until it gets its serial or fails.
 class Unordered {
  public:
@@ -86,7 +99,7 @@ Result<> WriteService::may_begin(const bus::WriteChunk& ask, const PrimaryChunk&
   }
   if (chunk.is_open_pack)
     return fail(Code::stale_version, "chunk {}: in this version, it is a pack that only takes new files", ask.handle);
-  const bool grows = ask.offset + ask.size > chunk.end;
+  const bool grows = !ask.punch && ask.offset + ask.size > chunk.end;
   if (chunk.sealed && grows) return fail(Code::sealed, "chunk {}: it is sealed at {} bytes", ask.handle, chunk.end);
   if (chunk.closed > 0 || (chunk.sealing && grows)) {
     return fail(Code::overloaded, "chunk {}: it is being sealed or truncated", ask.handle);
@@ -104,9 +117,12 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
 Task<bus::WriteChunk::Reply> WriteService::write_once(bus::WriteChunk ask, bus::Caller caller) {
   const RequestId id = caller.request;
   if (id.client.nil()) co_await fail(Code::invalid_argument, "chunk {}: a write without a request id", ask.handle);
-  if (ask.size == 0 || ask.size > kFragmentMax || ask.offset > order_.settings().chunk_size - ask.size) {
+  const std::uint64_t chunk_size = order_.settings().chunk_size;
+  if (ask.size == 0 || ask.size > (ask.punch ? chunk_size : kFragmentMax) || ask.offset > chunk_size - ask.size) {
     co_await fail(Code::invalid_argument, "chunk {}: a write of {} bytes at {}", ask.handle, ask.size, ask.offset);
   }
+  if (ask.punch && disks_.log_level() < kLevelOfPunches)
+    co_await fail(Code::overloaded, "chunk {}: this server has not heard that the upgrade is final", ask.handle);
   PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
   DelayedChunks::Request request(order_.delays(), ask.handle, id);
   raise_floor(*chunk, id.client, ask.floor);
@@ -133,23 +149,17 @@ Task<bus::WriteChunk::Reply> WriteService::write_once(bus::WriteChunk ask, bus::
     if (before) co_return *before;
     if (!chunk->pending_ids.contains(id)) {
       co_await may_begin(ask, *chunk, id);
-      Result<> fits = disks_.room_for(ask.handle, ask.size);
+      Result<> fits = ask.punch ? Result<>() : disks_.room_for(ask.handle, ask.size);
       if (!fits) co_await order_.give_way(chunk, std::move(fits).error());
-      Mutation mutation;
-      mutation.id = id;
-      mutation.offset = ask.offset;
-      mutation.digest = ask.digest;
-      mutation.bytes = std::move(staged.bytes);
-      mutation.checksums = staged.checksums;
-      mutation.sync_follows = ask.sync;
-      const Delivery delivery = ask.payload.empty() ? Delivery::pushed : Delivery::attached;
+      Mutation mutation = mutation_of(ask, id, staged);
+      const Delivery delivery = ask.payload.empty() && !ask.punch ? Delivery::pushed : Delivery::attached;
       Result<std::shared_ptr<OrderedWrite>> ordered =
           order_.order(chunk, std::move(mutation), std::move(staged.checksums), delivery);
       (co_await std::move(ordered))->unnamed = ask.unnamed;
     }
   }
   std::shared_ptr<OrderedWrite> write = chunk->pending.at(chunk->pending_ids.at(id));
-  co_await same(ask.handle, ask, write->mutation.offset, write->mutation.bytes.size(), write->mutation.digest);
+  co_await same(ask.handle, ask, write->mutation.offset, write->mutation.size(), write->mutation.digest);
   co_await order_.done(chunk, write);
   request.succeeded(write->at_disk);
   const bool synced = co_await order_.synced_with_order(chunk, write);
@@ -159,6 +169,7 @@ Task<bus::WriteChunk::Reply> WriteService::write_once(bus::WriteChunk ask, bus::
 
 Task<StagedBytes> WriteService::bytes_of(const bus::WriteChunk& ask, RequestId id, Instant until) {
   StagedBytes staged;
+  if (ask.punch) co_return staged;
   if (ask.payload.empty()) {
     staged = co_await pushes_.receive(id, ask.handle, ask.offset, ask.size, until);
   } else {

@@ -1,4 +1,5 @@
-// WriteService: requests to a primary that name an offset or a whole chunk: write, sync, truncate, extend, release.
+// WriteService: requests to a primary that name an offset or a whole chunk: write, punch, sync, truncate, extend,
+// release.
 //
 //   request id known?   a repeat joins the running write, or gets the recorded answer
 //   given up?           a write below the client's floor is never begun (expired)

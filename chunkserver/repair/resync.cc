@@ -271,7 +271,9 @@ Task<> Resync::transfer(Fetching* fetching, Run run) {
     if (got) done = verify_wire(begin, got->payload, got->crcs);
     if (!done) ++counted.bad_clones;
     if (got && done)
-      done = co_await disks_.copy_blocks(handle, run.first, std::move(got->payload), std::move(got->crcs)).outcome();
+      done = co_await disks_
+                 .copy_blocks(handle, run.first, std::move(got->payload), std::move(got->crcs), got->written_zeros)
+                 .outcome();
     if (got && done) {
       fetching->copied += size;
       counted.cloned_bytes += size;

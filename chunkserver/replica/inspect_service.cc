@@ -79,6 +79,9 @@ Task<bus::ReadReplica::Reply> InspectService::read(bus::ReadReplica ask, bus::Ca
   bus::ReadReplica::Reply reply;
   reply.crcs = std::move(got->checksums);
   reply.length = got->length;
+  if (ask.offset % kBlockSize == 0)
+    reply.written_zeros =
+        co_await disks_.store_of(ask.handle).reads().written_zeros(ask.handle, ask.offset, got->bytes);
   reply.payload = std::move(got->bytes);
   co_return reply;
 }

@@ -15,6 +15,16 @@ constexpr std::size_t kPrimariesMax = 1024;
 constexpr Duration kWaitMax = 30s;
 constexpr Duration kOnTheWay = 200ms;  // leave before the caller's deadline, so that the answer arrives in time
 
+// The last block counts as data, so that a copy which skips the holes gets chunks of the same lengths.
+std::vector<std::uint32_t> borders_of(const std::vector<bool>& holes, std::uint32_t blocks) {
+  std::vector<std::uint32_t> borders;
+  for (std::uint32_t block = 0; block < blocks; ++block) {
+    const bool is_hole = block + 1 < blocks && block < holes.size() && holes[block];
+    if (is_hole == (borders.size() % 2 == 0)) borders.push_back(block);
+  }
+  return borders;
+}
+
 }  // namespace
 
 Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
@@ -56,6 +66,11 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
 Task<bus::ChunkLength::Reply> ReadService::length(bus::ChunkLength ask, bus::Caller caller) {
   if (ask.wait_ms == 0) {
     bus::ChunkLength::Reply reply = co_await length_now(ask);
+    if (ask.holes && !reply.in_doubt) {
+      const Result<std::vector<bool>> holes = co_await disks_.store_of(ask.handle).reads().holes(ask.handle).outcome();
+      reply = co_await length_now(ask);  // the replica may have got another version meanwhile
+      if (holes && !reply.in_doubt) reply.holes = borders_of(*holes, blocks_of(reply.length));
+    }
     reply.overwritten = has_unreported_overwrite(ask.handle);
     co_return reply;
   }

@@ -200,6 +200,10 @@ Task<bus::ApplyBatch::Reply> Replica::apply_batch(bus::ApplyBatch ask, bus::Call
 // valid until this task ends, because the caller awaits it.
 Task<> Replica::gather(Mutation* mutation, const bus::ApplyWrite* ask, Instant until) {
   if (ask->what == bus::MutationKind::seal || ask->what == bus::MutationKind::truncate) co_return;
+  if (ask->what == bus::MutationKind::punch) {
+    mutation->hole_size = ask->size;
+    co_return;
+  }
   if (ask->what == bus::MutationKind::import_records) {
     if (ask->payload.size() != ask->size || crc32c(ask->payload.span()) != ask->digest) {
       co_await fail(Code::missing_data, "request {}: the records do not match the order", ask->id);

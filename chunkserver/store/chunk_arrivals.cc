@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/mutant.h"
+#include "chunkserver/store/sparse_write.h"
 
 namespace gfs::chunkserver {
 
@@ -12,8 +13,9 @@ Task<std::shared_ptr<Arrival>> ChunkArrivals::begin(ChunkHandle handle) {
   return detached(core_.tasks, begin_now(handle));
 }
 
-Task<> ChunkArrivals::write(std::shared_ptr<Arrival> arrival, std::uint64_t offset, Bytes bytes) {
-  return detached(core_.tasks, write_now(std::move(arrival), offset, std::move(bytes)));
+Task<> ChunkArrivals::write(std::shared_ptr<Arrival> arrival, std::uint64_t offset, Bytes bytes,
+                            std::uint32_t written_zeros) {
+  return detached(core_.tasks, write_now(std::move(arrival), offset, std::move(bytes), written_zeros));
 }
 
 Task<> ChunkArrivals::commit(std::shared_ptr<Arrival> arrival, ChunkMeta meta) {
@@ -47,23 +49,12 @@ Task<std::shared_ptr<Arrival>> ChunkArrivals::begin_now(ChunkHandle handle) {
   co_return arrival;
 }
 
-// Blocks of zeros are left out, so that a sparse chunk stays sparse.
-Task<> ChunkArrivals::write_now(std::shared_ptr<Arrival> arrival, std::uint64_t offset, Bytes bytes) {
+Task<> ChunkArrivals::write_now(std::shared_ptr<Arrival> arrival, std::uint64_t offset, Bytes bytes,
+                                std::uint32_t written_zeros) {
   co_await core_.usable();
   co_await core_.room_for(bytes.size());
-  const auto is_hole = [&bytes](std::uint64_t at) {
-    return bytes.view().substr(at, kBlockSize).find_first_not_of('\0') == std::string_view::npos;
-  };
-  for (std::uint64_t begin = 0; begin < bytes.size();) {
-    std::uint64_t end = begin;
-    while (end < bytes.size() && !is_hole(end)) end += kBlockSize;
-    if (end > begin) {
-      const Bytes run = bytes.slice(begin, end - begin);
-      co_await arrival->file->write(offset + begin, run);
-      core_.space.available -= std::min<std::uint64_t>(core_.space.available, run.size());
-    }
-    begin = end + kBlockSize;
-  }
+  const std::uint64_t written = co_await write_sparsely(arrival->file, offset, std::move(bytes), written_zeros);
+  core_.space.available -= std::min(core_.space.available, written);
   co_await arrival->file->write_back();  // this leaves little for the sync, which mutations have to wait for
 }
 

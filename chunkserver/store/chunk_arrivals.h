@@ -32,7 +32,8 @@ class ChunkArrivals {
   // conflict: this disk has something of the chunk, outside the quarantine.
   Task<std::shared_ptr<Arrival>> begin(ChunkHandle handle);
   // `offset` is the start of a block. no_space.
-  Task<> write(std::shared_ptr<Arrival> arrival, std::uint64_t offset, Bytes bytes);
+  // As write_sparsely().
+  Task<> write(std::shared_ptr<Arrival> arrival, std::uint64_t offset, Bytes bytes, std::uint32_t written_zeros = 0);
   // Durable when it returns. The replica is superseded until take_over(). After an error it is not held, but the next
   // start may find it.
   Task<> commit(std::shared_ptr<Arrival> arrival, ChunkMeta meta);
@@ -43,7 +44,7 @@ class ChunkArrivals {
 
  private:
   Task<std::shared_ptr<Arrival>> begin_now(ChunkHandle handle);
-  Task<> write_now(std::shared_ptr<Arrival> arrival, std::uint64_t offset, Bytes bytes);
+  Task<> write_now(std::shared_ptr<Arrival> arrival, std::uint64_t offset, Bytes bytes, std::uint32_t written_zeros);
   Task<> commit_now(std::shared_ptr<Arrival> arrival, ChunkMeta meta);
   Task<> check_no_files(ChunkHandle handle);
   Task<> put_in_place(Arrival* arrival, const ChunkMeta* meta);

@@ -10,6 +10,7 @@
 #include "base/scope_exit.h"
 #include "chunkserver/store/chunk_use.h"
 #include "chunkserver/store/damaged_files.h"
+#include "chunkserver/store/sparse_write.h"
 
 namespace gfs::chunkserver {
 
@@ -56,20 +57,14 @@ Result<std::vector<bool>> blocks_to_install(ChunkHandle handle, const Copy& copy
   return copied;
 }
 
-// Leaves out the blocks of zeros at both ends, so that a sparse chunk stays sparse. Returns the bytes that it has written.
-Task<std::uint64_t> write_sparsely(std::shared_ptr<Copy> copy, std::uint32_t first, Bytes bytes) {
-  const auto is_hole = [&](std::size_t block) {
-    return !copy->written[first + block] &&
-           bytes.view().substr(block * kBlockSize, kBlockSize).find_first_not_of('\0') == std::string_view::npos;
-  };
-  std::size_t begin = 0, end = blocks_of(bytes.size());
-  while (begin < end && is_hole(begin)) ++begin;
-  while (begin < end && is_hole(end - 1)) --end;
-  if (begin == end) co_return 0;
-  for (std::size_t block = begin; block < end; ++block) copy->written.set(first + block);
-  const Bytes data = bytes.slice(begin * kBlockSize, (end - begin) * kBlockSize);
-  co_await copy->file->write((first + begin) * kBlockSize, data);
-  co_return data.size();
+// A block that was gathered before must be replaced, even by zeros.
+Task<std::uint64_t> write_blocks(std::shared_ptr<Copy> copy, std::uint32_t first, Bytes bytes,
+                                 std::uint32_t written_zeros) {
+  for (std::uint32_t i = 0; i < blocks_of(bytes.size()); ++i) {
+    if (copy->written[first + i]) written_zeros |= 1U << i;
+    if ((written_zeros >> i & 1) != 0 || !is_zero_block(bytes, i)) copy->written.set(first + i);
+  }
+  return write_sparsely(copy->file, std::uint64_t{first} * kBlockSize, std::move(bytes), written_zeros);
 }
 
 }  // namespace
@@ -79,8 +74,8 @@ Task<std::vector<BlockAtHand>> ChunkCopies::begin_copy(ChunkHandle handle) {
 }
 
 Task<> ChunkCopies::copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes,
-                                std::vector<std::uint32_t> checksums) {
-  return detached(core_.tasks, copy_blocks_now(handle, first, std::move(bytes), std::move(checksums)));
+                                std::vector<std::uint32_t> checksums, std::uint32_t written_zeros) {
+  return detached(core_.tasks, copy_blocks_now(handle, first, std::move(bytes), std::move(checksums), written_zeros));
 }
 
 Task<> ChunkCopies::install_copy(ChunkHandle handle, Version promised, CopyTarget target) {
@@ -130,6 +125,9 @@ Task<> ChunkCopies::put_copy_in_place(Chunk* chunk) {
 // Also runs after a crash. A block that does not verify in the copy's file is not copied: its damage is found later.
 Task<> ChunkCopies::bring_over(Chunk* chunk, std::shared_ptr<File> from, InstallRecord install) {
   const std::uint32_t blocks = blocks_of(install.length);
+  const std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
+  std::vector<bool> holes = co_await from->holes(kBlockSize);
+  holes.resize(blocks);
   std::optional<std::uint32_t> bad;
   for (std::uint32_t first = 0; first < blocks;) {
     std::uint32_t end = first;
@@ -146,7 +144,9 @@ Task<> ChunkCopies::bring_over(Chunk* chunk, std::shared_ptr<File> from, Install
       Bytes one = bytes.slice(at, kBlockSize);
       const bool good = one.size() == bytes_in_block(install.length, block) &&
                         crc32c(one.data(), one.size()) == install.checksums[block];
-      if (good) {
+      if (good && holes[block]) {
+        co_await file->punch(offset + at, one.size());
+      } else if (good) {
         co_await core_.put_bytes(chunk, offset + at, std::move(one));
       } else if (!bad) {
         bad = block;
@@ -154,7 +154,6 @@ Task<> ChunkCopies::bring_over(Chunk* chunk, std::shared_ptr<File> from, Install
     }
     first = end;
   }
-  std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
   co_await file->truncate(install.length);
   if (bad) co_await fail(Code::corrupt, "block {} in the copy's file does not match its checksum", *bad);
 }
@@ -208,7 +207,7 @@ Task<> ChunkCopies::open_copy(Chunk* chunk) {
 }
 
 Task<> ChunkCopies::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Bytes bytes,
-                                    std::vector<std::uint32_t> checksums) {
+                                    std::vector<std::uint32_t> checksums, std::uint32_t written_zeros) {
   co_await core_.usable();
   Chunk* chunk = co_await chunks_.held(handle);
   std::shared_ptr<Copy> copy = chunk->copy;
@@ -223,7 +222,7 @@ Task<> ChunkCopies::copy_blocks_now(ChunkHandle handle, std::uint32_t first, Byt
   co_await core_.room_for(size);
   for (std::uint32_t i = 0; i < checksums.size(); ++i) copy->gathered.erase(first + i);
   ++copy->writing;
-  Result<std::uint64_t> written = co_await write_sparsely(copy, first, bytes).outcome();
+  Result<std::uint64_t> written = co_await write_blocks(copy, first, bytes, written_zeros).outcome();
   // Regular write-back leaves little for the final sync, which mutations have to wait for.
   copy->unsynced += written.value_or(size);
   Result<> on_its_way;

@@ -44,7 +44,9 @@ class ChunkCopies {
   // nothing. Each block that is gathered must match the checksum given with it.
   Task<std::vector<BlockAtHand>> begin_copy(ChunkHandle handle);
   // Blocks [first, first + checksums.size()). `bytes` ends at the chunk's end or at a block border.
-  Task<> copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums);
+  // `written_zeros`: as in bus::ReadReplica.
+  Task<> copy_blocks(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums,
+                     std::uint32_t written_zeros = 0);
   // The copy takes effect, durably: the chunk has the state of the target, and is neither in doubt nor damaged any
   // more. Every block of the target must be at hand, except the lost ones. conflict: a block is missing, nothing has
   // changed. stale_version: another version than `promised` is promised. io_error: the copy is recorded, but not all of
@@ -65,7 +67,8 @@ class ChunkCopies {
   Task<> check_no_unknown_bytes(Chunk* chunk, std::uint64_t length);
   Task<std::vector<BlockAtHand>> begin_copy_now(ChunkHandle handle);
   Task<> open_copy(Chunk* chunk);
-  Task<> copy_blocks_now(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums);
+  Task<> copy_blocks_now(ChunkHandle handle, std::uint32_t first, Bytes bytes, std::vector<std::uint32_t> checksums,
+                         std::uint32_t written_zeros);
   Task<> install_copy_now(ChunkHandle handle, Version promised, CopyTarget target);
   // Syncs all blocks that the record will rely on. Returns the bytes that are to be written to the data file.
   Task<std::uint64_t> prepare_install(Chunk* chunk, const InstallRecord* install);

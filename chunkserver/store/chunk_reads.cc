@@ -1,10 +1,12 @@
 #include "chunkserver/store/chunk_reads.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/encoding/crc32c.h"
 #include "base/encoding/hash64.h"
 #include "chunkserver/store/chunk_use.h"
+#include "chunkserver/store/sparse_write.h"
 
 namespace gfs::chunkserver {
 
@@ -68,6 +70,37 @@ Task<std::vector<std::uint32_t>> ChunkReads::checksums(ChunkHandle handle) {
   ChunkUse use(chunk);
   co_await chunks_.load(chunk);
   co_return chunk->checksums;
+}
+
+Task<std::vector<bool>> ChunkReads::holes(ChunkHandle handle) {
+  static const std::uint32_t zero_block = crc32c_zeros(kBlockSize);
+  Chunk* chunk = co_await chunks_.held(handle);
+  const ChunkUse use(chunk);
+  co_await chunks_.load(chunk);
+  const auto has_zeros = [chunk](std::uint32_t block) {
+    const std::uint32_t size = bytes_in_block(chunk->length, block);
+    return chunk->checksums[block] == (size == kBlockSize ? zero_block : crc32c_zeros(size));
+  };
+  std::vector<bool> holes;
+  if (std::ranges::any_of(std::views::iota(0U, blocks_of(chunk->length)), has_zeros)) {
+    const std::shared_ptr<File> file = co_await core_.files.open(handle, false);
+    holes = co_await file->holes(kBlockSize);
+  }
+  holes.resize(blocks_of(chunk->length));
+  for (std::uint32_t block = 0; block < holes.size(); ++block) holes[block] = holes[block] && has_zeros(block);
+  co_return holes;
+}
+
+Task<std::uint32_t> ChunkReads::written_zeros(ChunkHandle handle, std::uint64_t offset, Bytes bytes) {
+  std::uint32_t zeros = 0;
+  for (std::uint32_t i = 0; i < blocks_of(bytes.size()); ++i) zeros |= is_zero_block(bytes, i) ? 1U << i : 0;
+  if (zeros == 0) co_return 0;
+  const std::vector<bool> found = (co_await holes(handle).outcome()).value_or(std::vector<bool>());
+  for (std::uint64_t i = 0, block = offset / kBlockSize; i < blocks_of(bytes.size()) && block < found.size();
+       ++i, ++block) {
+    if (found[block]) zeros &= ~(1U << i);
+  }
+  co_return zeros;
 }
 
 Task<AppendRecords> ChunkReads::records(ChunkHandle handle) {

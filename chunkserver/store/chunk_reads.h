@@ -48,6 +48,10 @@ class ChunkReads {
   Task<bus::ReplicaState> state(ChunkHandle handle);
   // The checksums of the blocks. not_found, corrupt.
   Task<std::vector<std::uint32_t>> checksums(ChunkHandle handle);
+  // Returns for each block whether it is a hole. Its checksum must say so too, so that lost bytes never count as one.
+  Task<std::vector<bool>> holes(ChunkHandle handle);
+  // bus::ReadReplica::Reply::written_zeros for these bytes, which begin at a block.
+  Task<std::uint32_t> written_zeros(ChunkHandle handle, std::uint64_t offset, Bytes bytes);
   // The append records. not_found, corrupt.
   Task<AppendRecords> records(ChunkHandle handle);
   // AppendRecords::check() on the chunk's records.

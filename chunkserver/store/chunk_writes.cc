@@ -55,6 +55,10 @@ Result<> check_form(const Mutation& mutation) {
     case MutationKind::truncate:
       good = good && size == 0 && mutation.offset <= kChunkSize;
       break;
+    case MutationKind::punch:
+      good = good && size == 0 && mutation.offset < kChunkSize && mutation.hole_size > 0 &&
+             mutation.hole_size <= kChunkSize - mutation.offset;
+      break;
     case MutationKind::seal:
       good = good && size == 0;
       break;
@@ -65,13 +69,14 @@ Result<> check_form(const Mutation& mutation) {
   }
   if (good) return {};
   return fail(Code::invalid_argument, "chunk {}: a mutation of kind {} with {} bytes at {}", mutation.handle,
-              static_cast<int>(mutation.what), size, mutation.offset);
+              static_cast<int>(mutation.what), mutation.size(), mutation.offset);
 }
 
 // How a mutation changes the data file.
 enum class Effect : std::uint8_t {
-  none,       // a seal or an import
+  none,       // a seal, an import, or a punch beyond the end
   cut,        // a truncation
+  punch,      // zeros in place of bytes within the chunk
   extend,     // new bytes at or beyond the end
   fill,       // new bytes in a hole, which the journal need not carry
   overlay,    // replaces bytes within the chunk, and further overwrites may be planned on top of it
@@ -81,6 +86,7 @@ enum class Effect : std::uint8_t {
 // Does not tell fills and overlays from other overwrites yet.
 Effect effect_of(const Mutation& mutation, std::uint64_t length) {
   if (mutation.what == MutationKind::truncate) return Effect::cut;
+  if (mutation.what == MutationKind::punch) return mutation.offset < length ? Effect::punch : Effect::none;
   if (mutation.what == MutationKind::append) return Effect::extend;
   if (mutation.what != MutationKind::write) return Effect::none;
   return mutation.offset < length ? Effect::overwrite : Effect::extend;
@@ -100,7 +106,7 @@ IntentRecord intent_of(const Mutation& mutation, const BlockChange& change, Lsn 
   intent.previous = previous;
   intent.what = mutation.what;
   intent.offset = mutation.offset;
-  intent.size = mutation.bytes.size();
+  intent.size = mutation.size();
   intent.digest = mutation.digest;
   intent.count = mutation.count;
   intent.index = mutation.index;
@@ -136,8 +142,9 @@ struct ChunkWrites::Write {
   std::shared_ptr<MutationJournal::Sequel> sequel = nullptr;
 
   bool overwrites() const { return effect == Effect::fill || effect == Effect::overlay || effect == Effect::overwrite; }
-  bool changes_old_bytes() const { return overwrites() || effect == Effect::cut; }
-  bool runs_alone() const { return effect == Effect::none || effect == Effect::cut || effect == Effect::overwrite; }
+  bool discards() const { return effect == Effect::cut || effect == Effect::punch; }
+  bool changes_old_bytes() const { return overwrites() || discards(); }
+  bool runs_alone() const { return effect == Effect::none || discards() || effect == Effect::overwrite; }
   // Small appends do not, because they are written together.
   bool puts_new_bytes() const {
     const bool is_small_append = mutation.what == MutationKind::append && mutation.bytes.size() <= kCarriedMax;
@@ -189,6 +196,16 @@ Task<> ChunkWrites::cut_file(Chunk* chunk, std::uint64_t length, Lsn lsn) {
   std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
   co_await file->truncate(length);
   co_await syncs_.sync_data_file(chunk, lsn);
+  chunk->durable_length = length;
+}
+
+// Synced before any later change, for the same reason.
+Task<> ChunkWrites::punch_file(Chunk* chunk, std::uint64_t offset, std::uint64_t size, Lsn lsn) {
+  if (offset >= chunk->length) co_return;
+  const std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
+  co_await file->punch(offset, std::min(size, chunk->length - offset));
+  if (!MUTANT("punch_not_synced")) co_await syncs_.sync_data_file(chunk, lsn);
+  chunk->durable_length = chunk->length;
 }
 
 // The zeros are synced, because the chunk's next record makes the intent of the undone write void.
@@ -219,7 +236,7 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   if (activity.failing) co_await drained(chunk);
   write.failures = activity.failures;
   co_await check_order(*chunk, mutation);
-  co_await core_.room_for(mutation.bytes.size());
+  if (mutation.what != MutationKind::punch) co_await core_.room_for(mutation.bytes.size());
   co_await chunks_.load(chunk);
   if (activity.in_flight.empty()) plan_from_committed(*chunk);
   co_await check_place(*chunk, mutation);
@@ -239,7 +256,9 @@ Task<std::uint64_t> ChunkWrites::write_now(Mutation mutation) {
   if (!write.runs_alone()) turn.release();
   const bool has_touched_old_bytes = co_await carry_out(&write, std::move(recorded));
   Result<std::uint64_t> length = co_await std::move(outcome).outcome();
-  if (!length && has_touched_old_bytes) {
+  if (!length && has_touched_old_bytes && write.effect == Effect::punch) {
+    (void)co_await reads_.verify(mutation.handle).outcome();  // it may have been made in part
+  } else if (!length && has_touched_old_bytes) {
     // The old bytes may be torn or lost. Read them now, so that the damage is reported at once.
     const std::uint64_t last = length_before == 0 ? 0 : length_before - 1;
     const std::uint64_t offset = write.overwrites() ? mutation.offset : last;
@@ -292,6 +311,9 @@ Task<> ChunkWrites::plan_change(Write* write) {
     change.length = activity.plan_length;
   } else if (write->effect == Effect::cut) {
     change = co_await plan_cut(write->chunk, mutation.offset);
+  } else if (write->effect == Effect::punch) {
+    const std::map<std::uint32_t, Bytes> old = co_await old_blocks(write->chunk, mutation.offset, mutation.hole_size);
+    change = punch_of(activity.plan_length, mutation.offset, mutation.hole_size, old);
   } else {
     const std::map<std::uint32_t, Bytes> old =
         co_await old_blocks(write->chunk, mutation.offset, mutation.bytes.size());
@@ -306,8 +328,8 @@ Future<void> ChunkWrites::record(Write& write) {
   Chunk* chunk = write.chunk;
   const Mutation& mutation = write.mutation;
   IntentRecord intent = intent_of(mutation, write.entry->change, chunk->activity->plan_lsn);
-  intent.carries_bytes =
-      intent.size > 0 && (write.runs_alone() || write.effect == Effect::overlay || worth_carrying(*chunk, mutation));
+  intent.carries_bytes = !mutation.bytes.empty() &&
+                         (write.runs_alone() || write.effect == Effect::overlay || worth_carrying(*chunk, mutation));
   if (write.effect == Effect::extend && intent.carries_bytes) write.sequel = sequel_for(*chunk, mutation);
   const bool is_marked = chunk->marked();
   // Only the last of several overwrites asks for the sync, so that they share it.
@@ -335,7 +357,7 @@ Task<bool> ChunkWrites::carry_out(Write* write, Future<void> recorded) {
     if (fills) PROBE("a write filled a hole");
     if (!fills || !MUTANT("fill_before_its_record"))
       done = co_await wait_to_overwrite(chunk, entry.lsn, write->mutation.offset).outcome();
-  } else if (done && (write->effect == Effect::cut || !chunk->marked())) {
+  } else if (done && (write->discards() || !chunk->marked())) {
     done = co_await syncs_.sync_record(chunk, entry.lsn).outcome();
   }
   bool touches_old_bytes = false;
@@ -371,6 +393,7 @@ Task<> ChunkWrites::change_file(const Write& write) {
   CHECK(in_flight.front() == write.entry, "old bytes change only after all earlier mutations are committed");
   CHECK(!write.runs_alone() || in_flight.size() == 1, "no mutation is planned on top of one that runs alone");
   if (write.overwrites()) return core_.put_bytes(chunk, mutation.offset, mutation.bytes);
+  if (write.effect == Effect::punch) return punch_file(chunk, mutation.offset, mutation.hole_size, write.entry->lsn);
   CHECK(write.entry->change.length <= chunk->length, "a truncation never extends a chunk");
   return cut_file(chunk, write.entry->change.length, write.entry->lsn);
 }

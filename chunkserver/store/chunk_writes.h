@@ -22,6 +22,8 @@ inline constexpr std::uint64_t kCarriedForSyncMax = 256u << 10;
 
 // From this log level on, the journal leaves out the bytes of a write into a hole. Older versions cannot undo one.
 inline constexpr std::uint32_t kLevelOfHoleFills = 7;
+// From this log level on, a journal may have punches. Older versions cannot read their records.
+inline constexpr std::uint32_t kLevelOfPunches = 9;
 
 struct Mutation {
   ChunkHandle handle;
@@ -39,6 +41,9 @@ struct Mutation {
   bool in_order = true;                  // the serial must follow the last one; false only for a deliberate bug
   bool sync_follows = false;             // every member syncs it right after applying it
   bool may_fill_hole = false;            // the upgrade to kLevelOfHoleFills is final
+  std::uint64_t hole_size = 0;           // punch
+
+  std::uint64_t size() const { return what == MutationKind::punch ? hole_size : bytes.size(); }
 };
 
 class ChunkWrites {
@@ -57,6 +62,7 @@ class ChunkWrites {
   // For Recovery.
   void commit(Chunk* chunk, InFlight& entry);
   Task<> cut_file(Chunk* chunk, std::uint64_t length, Lsn lsn);
+  Task<> punch_file(Chunk* chunk, std::uint64_t offset, std::uint64_t size, Lsn lsn);
   // Undoes a write into a hole. The caller verifies the blocks afterwards, because some may not have been written.
   Task<> clear_blocks(Chunk* chunk, std::vector<std::uint32_t> blocks);
 

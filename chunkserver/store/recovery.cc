@@ -241,7 +241,8 @@ Task<> Recovery::settle(ChunkHandle handle) {
   Lsn durable = durable_.contains(handle) ? durable_[handle] : 0;
   for (std::size_t i = 0; i + 1 < tails.size(); ++i) {
     const auto* intent = std::get_if<IntentRecord>(&tails[i].record);
-    const bool cut = intent != nullptr && intent->what == MutationKind::truncate;
+    const bool cut = intent != nullptr && (intent->what == MutationKind::truncate ||
+                                           (intent->what == MutationKind::punch && intent->offset < intent->length));
     // The file that replaced the data file contains nothing from before.
     const auto* install = std::get_if<InstallRecord>(&tails[i + 1].record);
     const bool replaced = install != nullptr && !install->created && ChunkCopies::is_whole(*install);
@@ -314,6 +315,11 @@ Task<bool> Recovery::settle_intent(Chunk* chunk, Lsn lsn, IntentRecord intent, b
     co_return false;
   } else if (intent.what == MutationKind::truncate && !may_lack_records(chunk->handle)) {
     co_await store_.writes_.cut_file(chunk, intent.length, lsn);
+  } else if (intent.what == MutationKind::punch && !may_lack_records(chunk->handle)) {
+    // As in write_again(), a bad data file harms only its chunk.
+    const Result<> punched = co_await store_.writes_.punch_file(chunk, intent.offset, intent.size, lsn).outcome();
+    co_await store_.core_.usable();
+    if (!punched) store_.chunks_.damage(chunk, intent.first_block, punched.error().message);
   }
   apply(chunk, lsn, intent);
   for (std::uint32_t i = 0; i < intent.checksums.size(); ++i) {

@@ -14,7 +14,7 @@
 //   intents get their zeros back, and put the chunk in doubt;
 // * what is not known to be on the disk is written again, here and in the journal: after a failed sync it may be in the
 //   machine's memory alone, where no later sync would find it;
-// * a truncation, or a copy that took effect, was on the disk before any later record: only the last one is repeated;
+// * a truncation, a punch, or a copy that took effect was on the disk before any later record: only the last is repeated;
 // * a chunk that began as a fork gets the .fork file as its data file, if that was not renamed yet.
 // Then the data file is truncated to the chunk's length, and every block that was touched is verified. A bad block is
 // reported as damage and never served.

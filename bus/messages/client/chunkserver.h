@@ -87,7 +87,11 @@ struct WriteChunk {
   // The file has no name yet, so this is never reported as an overwrite. Such a report could arrive after the file is
   // complete, and would drop its ETag.
   bool unnamed = false;
-  GFS_FIELDS(handle, version, offset, size, digest, floor, more, sync, crcs, unnamed);
+  // No bytes follow: the part of the range that the chunk has becomes a hole. The range may be as large as the chunk.
+  // Needs log level 9.
+  bool punch = false;
+  std::size_t unused_fields() const { return punch ? 0 : 1; }
+  GFS_FIELDS(handle, version, offset, size, digest, floor, more, sync, crcs, unnamed, punch);
 };
 
 // To the primary: append records, atomically and each exactly once. The primary chooses the offset, which is the same
@@ -232,8 +236,10 @@ struct ChunkLength {
     bool sealed = false;
     bool in_doubt = false;     // as in ReadChunk
     bool overwritten = false;  // without `wait_ms`: this server has yet to report an overwrite (ReportWritten)
-    std::size_t unused_fields() const { return overwritten ? 0 : 1; }
-    GFS_FIELDS(length, version, sealed, in_doubt, overwritten);
+    // With `holes`: the first block and the end of each hole, in order. The chunk's last block is never in one.
+    std::vector<std::uint32_t> holes = {};
+    std::size_t unused_fields() const { return !holes.empty() ? 0 : overwritten ? 1 : 2; }
+    GFS_FIELDS(length, version, sealed, in_doubt, overwritten, holes);
   };
   ChunkHandle handle;
   Version version;
@@ -241,7 +247,9 @@ struct ChunkLength {
   std::uint64_t known = 0;
   std::uint32_t wait_ms = 0;  // at most 30 s
   std::int64_t synced = -1;   // as in ReadChunk
-  GFS_FIELDS(handle, version, stale_ok, known, wait_ms, synced);
+  bool holes = false;         // only without `wait_ms`
+  std::size_t unused_fields() const { return holes ? 0 : 1; }
+  GFS_FIELDS(handle, version, stale_ok, known, wait_ms, synced, holes);
 };
 
 }  // namespace gfs::bus

@@ -102,7 +102,9 @@ struct ReadReplica {
     std::vector<std::uint32_t> crcs;  // of the pieces
     std::uint64_t length = 0;
     Bytes payload;
-    GFS_FIELDS(crcs, length);
+    std::uint32_t written_zeros = 0;  // bit i: block i of the payload has only zeros, but is no hole
+    std::size_t unused_fields() const { return written_zeros == 0 ? 1 : 0; }
+    GFS_FIELDS(crcs, length, written_zeros);
   };
   ChunkHandle handle;
   std::uint64_t offset = 0;
@@ -116,6 +118,7 @@ enum class MutationKind : std::uint8_t {
   seal = 3,            // ends appends; the length is final
   import_records = 4,  // takes over the append records of the file's previous chunk (payload)
   truncate = 5,        // to `offset` bytes
+  punch = 6,           // makes a hole of `size` bytes, and keeps the length
 };
 
 // Applies mutation `serial` on the member. It writes nothing unless version, primary and serial are the expected ones.
