@@ -345,6 +345,7 @@ void Leadership::serve() {
   packs_.serve(endpoint_);
   open_packs_.serve();
   objects_.serve(endpoint_);
+  shares_.serve(endpoint_);
   gateways_.serve(endpoint_);
   work_reports_.serve(endpoint_);
   mounts_.serve(endpoint_);

@@ -49,6 +49,7 @@
 #include "master/services/operations_service.h"
 #include "master/services/policy_service.h"
 #include "master/services/retention_loop.h"
+#include "master/services/share_service.h"
 #include "master/services/snapshot_scheduler.h"
 #include "master/services/snapshot_service.h"
 #include "master/services/trash_service.h"
@@ -150,6 +151,7 @@ class Leadership {
   PackService packs_;
   OpenPacks open_packs_;
   ObjectService objects_;
+  ShareService shares_{state_, journal_, layout_, executor_};
   GatewayReports gateways_{executor_};
   PackCompactor compactor_;
   SharedGoals shared_goals_{executor_, state_, journal_};

@@ -25,6 +25,7 @@
 #include "master/state/ops/policy_ops.h"
 #include "master/state/ops/retention_ops.h"
 #include "master/state/ops/server_ops.h"
+#include "master/state/ops/share_ops.h"
 #include "master/state/ops/snapshot_ops.h"
 #include "master/state/ops/trash_ops.h"
 #include "master/versions/state/version_ops.h"
@@ -56,7 +57,7 @@ using OpBody = std::variant<
     OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp, TakeFilesOp,
     AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp, RemoveFileOp, LockSnapshotsOp,
     SettleRestoreOp, AdvanceAppendsOp, ClaimFileOp, LapseClaimsOp, KeepReadFilesOp, RetryFilesOp, RemoveProcessedOp,
-    SetSharedGoalsOp, DoubtFileOp, NoteCutOp, SetExpectedOp, NoteWorkOp>;
+    SetSharedGoalsOp, DoubtFileOp, NoteCutOp, SetExpectedOp, NoteWorkOp, ShareChunksOp>;
 
 struct Op {
   OpHeader header;

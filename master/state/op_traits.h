@@ -68,6 +68,8 @@ inline constexpr std::uint32_t kLevelOfBarredFiles = 9;
 inline constexpr std::uint32_t kLevelOfClaimedChanges = 9;
 // An undelete can displace the present entry in the same op.
 inline constexpr std::uint32_t kLevelOfDisplacing = 9;
+// Chunkservers can punch holes, and a file can take chunks of another one.
+inline constexpr std::uint32_t kLevelOfRangeCalls = 9;
 // The log level that has expected sources, services and alarms, and that records alerts about each of them.
 inline constexpr std::uint32_t kLevelOfWorkRecords = 9;
 

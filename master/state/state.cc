@@ -37,7 +37,7 @@ Result<> check_form(const T& op) {
   if constexpr (requires { op.named; }) {
     Result<> source = check_path(op.source);
     return source && !op.named ? check_path(op.target) : std::move(source);
-  } else if constexpr (requires { op.source; }) {
+  } else if constexpr (requires { check_path(op.source); }) {
     Result<> source = check_path(op.source);
     return source ? check_path(op.target) : std::move(source);
   } else if constexpr (requires { op.path; }) {

@@ -678,6 +678,8 @@ void each_example_message(Visit&& visit) {
                                                         {{master, "http://127.0.0.1:7504/"}}});
   visit("master.stat_inode", StatInode{InodeId{7}});
   visit("master.truncate_inode", TruncateInode{InodeId{7}, 5000, true, holder});
+  visit("master.share_chunks", ShareChunks{InodeId{7}, InodeId{8}, 64 << 20, 5000, holder});
+  visit("master.share_chunks.reply", ShareChunks::Reply{1, handle, 2});
 
   visit("master.set_snapshot_schedule", SetSnapshotSchedule{"/a", 3600000, 24});
   visit("master.list_snapshot_schedules", ListSnapshotSchedules{});

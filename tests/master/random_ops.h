@@ -186,8 +186,17 @@ class RandomOps {
     return NoteWorkOp{.services = {change}, .raised = {{alarm, 7}}, .dead_letters = {{alarm, 1}}};
   }
 
+  OpBody sharing(const MasterState& state) {
+    ShareChunksOp op{.source = file(state), .inode = file(state), .is_frozen = true};
+    if (!state.check_file(op.source)) return op;
+    op.size = state.names().inode(op.source)->size;
+    op.frozen = tree_chunks(state, op.source).value_or(TreeChunks()).digest;
+    return op;
+  }
+
   OpBody expiring(const MasterState& state) {
     if (state.level() >= kLevelOfWorkRecords && random_.chance(0.1)) return work();
+    if (state.level() >= kLevelOfRangeCalls && random_.chance(0.1)) return sharing(state);
     if (state.level() >= kLevelOfNotedCuts && random_.chance(0.05)) {
       const InodeId file{random_.below(40)};
       return NoteCutOp{file, random_.below(1000), ChunkHandle{random_.below(3)}, request(), 7};

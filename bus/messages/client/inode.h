@@ -29,6 +29,28 @@ struct TruncateInode {
   GFS_FIELDS(inode, size, nameless, holder);
 };
 
+// Copies a range of `source` to the same offset of `target` by sharing its chunks. The range begins at a chunk, and ends
+// at one or with the source.
+//   conflict: the caller must copy the bytes instead. The source takes appends, is packed or is being written, or the target
+//     takes appends, is packed, or has a chunk at or after `offset`
+//   quota_exceeded · unknown_kind: the log level is below 9
+struct ShareChunks {
+  static constexpr std::string_view kind = "master.share_chunks";
+  static constexpr Roles senders = kWriters;
+  static constexpr Duration longest = kLongestCall;
+  Places places() const { return {.inodes = {source, target}}; }
+  struct Reply {
+    std::uint32_t index = 0;  // of the last chunk that the target has got
+    ChunkHandle handle;       // of that chunk; 0: the range is a hole
+    std::uint64_t epoch = 0;  // of the master's log
+    GFS_FIELDS(index, handle, epoch);
+  };
+  InodeId source, target;
+  std::uint64_t offset = 0, size = 0;
+  LockHolder holder = {};
+  GFS_FIELDS(source, target, offset, size, holder);
+};
+
 // Announces a writer before its bytes reach the chunkservers (docs/design/versions.md). A claim is not a lock, and lapses
 // after kLastsMs unless it is repeated.
 //   not_found: the file is gone, or is being opened and has no name · unknown_kind: the log level is below 8

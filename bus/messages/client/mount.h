@@ -103,9 +103,10 @@ struct MountLook {
     std::int64_t wall_ms = 0;         // the master's wall clock
     bool writable = false;            // the key and the log level allow a session
     WriteState writes = {};           // kWriteState
-    std::size_t unused_fields() const { return writes.known ? 0 : 1; }
+    bool takes_punches = false;       // kGaps: the log level has WriteChunk::punch
+    std::size_t unused_fields() const { return takes_punches ? 0 : writes.known ? 1 : 2; }
     GFS_FIELDS(stamp, record, moved, path, target, xattrs, gaps, begin, expired_gaps, layout, space, wall_ms, writable,
-               writes);
+               writes, takes_punches);
   };
   InodeId inode;
   std::string name;
