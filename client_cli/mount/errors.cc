@@ -13,6 +13,7 @@ int errno_of_too_large(Call call) {
     case Call::link:
       return EMLINK;
     case Call::data:
+    case Call::range:
       return EFBIG;
     case Call::lock:
       return ENOLCK;
@@ -50,6 +51,8 @@ int errno_of(const Error& error, Call call) {
       return EDQUOT;
     case Code::too_large:
       return errno_of_too_large(call);
+    case Code::unknown_kind:
+      return call == Call::range ? EOPNOTSUPP : EIO;
     case Code::conflict:
       return call == Call::lock ? EAGAIN : EIO;
     case Code::missing_data:

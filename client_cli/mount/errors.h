@@ -8,7 +8,7 @@
 namespace gfs::mount {
 
 // Some codes mean different things to different calls.
-enum class Call : std::uint8_t { name, link, data, lock, xattr };
+enum class Call : std::uint8_t { name, link, data, range, lock, xattr };
 
 int errno_of(const Error& error, Call call);
 

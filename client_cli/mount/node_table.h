@@ -41,6 +41,13 @@ struct PagesVersion {
   bool operator==(const PagesVersion&) const = default;
 };
 
+// The holes within the chunks of one version of a file, which only the chunkservers know.
+struct CountedHoles {
+  ContentVersion version;
+  std::uint64_t bytes = 0;
+  bool is_sparse = true;  // so later versions are counted too, even while the file is closed
+};
+
 struct Node {
   using Names = std::map<DirectoryEntry, NodeId>;
 
@@ -50,15 +57,18 @@ struct Node {
   Instant expires{};  // the record is fresh until then
   Instant placed{};   // the record has had its position in a pack since then
   std::uint64_t lookups = 0;
-  std::uint32_t users = 0;                  // open files; the node is not evicted while it has any
-  std::vector<Names::iterator> names;       // the latest one last
-  std::optional<PagesVersion> pages;        // that the kernel has cached
+  std::uint32_t users = 0;             // open files; the node is not evicted while it has any
+  std::vector<Names::iterator> names;  // the latest one last
+  std::optional<PagesVersion> pages;   // that the kernel has cached
+  std::unique_ptr<CountedHoles> holes;
   std::uint64_t kernel_size = 0;            // an upper bound of the size that the kernel has (padding_guard.h)
   std::uint64_t kernel_floor = UINT64_MAX;  // a lower bound of it, once the kernel has a size
   bool padded = false;                      // the kernel may have cached the page with the end of the file
   std::uint8_t patches = 0;                 // stores in a row that changed only a small share of the file
   bool watched = false;                     // as in the last record in which the file had a name
-  std::optional<Instant> created;           // by this mount
+
+  bool has_counted_holes() const { return holes && holes->version == ContentVersion::of(record); }
+  std::optional<Instant> created;  // by this mount
 };
 
 class NodeTable {

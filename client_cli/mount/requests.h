@@ -61,6 +61,12 @@ struct WriteMode {
   ThreadId thread = 0;
 };
 
+struct RangeCopy {
+  HandleId source = 0, target = 0;
+  std::uint64_t source_offset = 0, target_offset = 0, size = 0;
+  ThreadId thread = 0;
+};
+
 enum class RenameMode : std::uint8_t { replace, no_replace, exchange };
 enum class XattrMode : std::uint8_t { any, create, replace, remove };
 

@@ -76,6 +76,7 @@ Task<bus::MountLook::Reply> Volume::Parts::look(Node* node, std::uint32_t wants)
 Status Volume::Parts::status_of(const Node& node) const {
   InodeRecord record = node.record;
   Duration valid = nodes.fresh_for(node);
+  if (node.has_counted_holes()) record.holes += node.holes->bytes;
   if (const std::shared_ptr<OpenFiles::Shared> shared = files.find(record.inode)) {
     shared->file.show_in(record);
     if (shared->needs_measuring()) valid = std::min(valid, shared->file.view().measured_for());
@@ -231,6 +232,13 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
   if (shared && shared->needs_measuring()) {
     co_await shared->file.view().update();
     co_await shared->file.view().measure();
+  }
+  const bool is_sparse = found->holes && found->holes->is_sparse;
+  if (shared && (is_sparse ? shared->file.clean() : shared->writers == 0)) co_await shared->file.view().count_holes();
+  if (!shared && is_sparse && !found->has_counted_holes()) {
+    FileView view(parts.services, *found);
+    view.forget_layouts();
+    co_await view.count_holes();
   }
   if (shared) co_await shared->check_status(thread);
   const Status status = parts.show(*found, thread);

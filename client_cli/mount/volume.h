@@ -88,6 +88,12 @@ class Volume {
   Task<std::optional<std::uint64_t>> seek(HandleId handle, std::uint64_t offset, bool hole);
   // Makes the file at least this long.
   Task<> allocate(HandleId handle, std::uint64_t size);
+  // Makes a hole of the part of a range that the file has. unknown_kind: the upgrade is not finalized.
+  Task<> punch(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread = 0);
+  // The same, and makes the file at least as long as the range.
+  Task<> zero(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread = 0);
+  // Copies the start of a range, and returns its size. 0: reading and writing would do as well, so the caller does that.
+  Task<std::uint64_t> copy(RangeCopy range);
   Task<> sync(HandleId handle, bool data_only);
   // At each close(): as sync() if the handle can write, and releases the fcntl() locks of `owner`.
   Task<> flush(HandleId handle, std::uint64_t owner);
@@ -101,6 +107,11 @@ class Volume {
   Task<> list(HandleId handle, std::uint64_t position, bool with_status, std::function<bool(const Listed&)> take);
 
  private:
+  // Copies data and holes, and stops after a limited amount of data.
+  Task<std::uint64_t> copy_extents(RangeCopy range);
+  // Returns less than the range's size only if the source ends before.
+  Task<std::uint64_t> copy_bytes(RangeCopy range);
+
   struct Parts;
   const std::unique_ptr<Parts> parts_;
 };

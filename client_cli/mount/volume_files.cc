@@ -350,13 +350,17 @@ Task<std::optional<std::uint64_t>> Volume::seek(HandleId handle, std::uint64_t o
 
 Task<> Volume::allocate(HandleId handle, std::uint64_t size) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  co_await parts_->extend(open, size);
+}
+
+Task<> Volume::Parts::extend(const OpenFiles::Handle* open, std::uint64_t size) {
   File& file = open->shared->file;
-  co_await parts_->kernel.prepare_change(open->shared->node.id);
+  co_await kernel.prepare_change(open->shared->node.id);
   if (size > file.size()) {
     co_await file.extend(size);
     file.change({.mtime = timespec{.tv_nsec = UTIME_NOW}});
   }
-  parts_->kernel.note_written(open->shared->node, size);
+  kernel.note_written(open->shared->node, size);
 }
 
 Task<> Volume::sync(HandleId handle, bool data_only) {

@@ -1,7 +1,8 @@
-// Volume::Parts: what the calls of a Volume share. They are in two files:
+// Volume::Parts: what the calls of a Volume share. They are in three files:
 //
 //   volume.cc         start and end, names, attributes
 //   volume_files.cc   open files and directories
+//   volume_ranges.cc  punching and copying ranges
 #pragma once
 
 #include <map>
@@ -31,6 +32,8 @@ struct Volume::Parts final : Session::Observer {
   // Reads into the kernel's pages.
   Task<Bytes> read_pages(OpenFiles::Handle* open, std::uint64_t offset, std::uint64_t size, ThreadId thread);
   Task<> write(OpenFiles::Handle* open, std::uint64_t offset, std::string bytes, WriteMode mode);
+  // Makes the file at least this long.
+  Task<> extend(const OpenFiles::Handle* open, std::uint64_t size);
   Result<> check_writable() const;
   void drop_privileges(OpenFiles::Shared& shared);
   // Applies a step that gives a name, and counts a lookup.

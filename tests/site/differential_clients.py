@@ -4,6 +4,7 @@ At most one machine is off, so any error fails the test. Only the S3 client retr
 """
 
 import contextlib
+import ctypes
 import http.client
 import os
 import subprocess
@@ -16,10 +17,13 @@ from urllib.parse import urlsplit
 import gfs
 from botocore.exceptions import ClientError
 from differential_model import Reply, difference
+from gfs.filesystem import GfsFileSystem
 from timeline import TIMEOUT
 
 T = TypeVar("T")
 RETRY_SECONDS = 30  # less than the 60 s after which the gateway serves a file that it wrongly considers open
+KEEP_SIZE, PUNCH_HOLE, ZERO_RANGE = 1, 2, 16  # of fallocate(2)
+LIBC = ctypes.CDLL(None, use_errno=True)
 
 
 def retry(what: str, attempt: Callable[[], T | None], seconds: float = RETRY_SECONDS) -> T:
@@ -107,6 +111,25 @@ class Library:
         self.client.utime(path, ns=nanoseconds)
 
 
+class Fsspec:
+    """It reads by size and ranges, as the libraries for data frames do."""
+
+    def __init__(self, masters: str, key: str) -> None:
+        self.name, self._fs = "fsspec", GfsFileSystem(masters, key=key, skip_instance_cache=True)
+        self.replace, self.remove = self._fs.pipe_file, self._fs.rm_file
+
+    def names(self, directory: str) -> list[str]:
+        return [os.path.basename(path) for path in self._fs.ls(directory, detail=False)]
+
+    def read(self, path: str) -> bytes:
+        size = self._fs.size(path)
+        listed = {row["name"]: row["size"] for row in self._fs.ls(os.path.dirname(path), detail=True)}
+        assert listed[path] == size, f"fsspec lists {listed[path]} bytes for {path}, which has {size}"
+        with self._fs.open(path, "rb") as file:
+            file.seek(size // 2)
+            return self._fs.cat_file(path, 0, size // 2) + file.read()
+
+
 class Directory:
     """A mount, or the disk of a mirror."""
 
@@ -125,6 +148,18 @@ class Directory:
 
     def truncate(self, path: str, size: int) -> None:
         os.truncate(self._root + path, size)
+
+    def fallocate(self, path: str, mode: int, offset: int, size: int) -> None:
+        with self.open(path, "r+b") as file:
+            if LIBC.fallocate(file.fileno(), mode, ctypes.c_int64(offset), ctypes.c_int64(size)) != 0:
+                raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), path)
+
+    def copy_range(self, source: str, target: str, mode: str, source_offset: int, offset: int) -> None:
+        with self.open(source, "rb") as original, self.open(target, mode) as copy:
+            original.seek(source_offset)
+            copy.seek(offset)
+            while os.copy_file_range(original.fileno(), copy.fileno(), 1 << 30):
+                pass
 
     def rename(self, source: str, target: str) -> None:
         os.rename(self._root + source, self._root + target)

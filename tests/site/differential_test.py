@@ -1,8 +1,8 @@
 """Every interface agrees with a model, while all of them change the same files and machines go off and on.
 
-Each lane is a thread with its own directory. It changes one file at a time through gfs-cli, Python, one of two mounts
-or S3, and compares these interfaces, snapshots and both mirrors with the model. A GET that overlaps changes must return
-a version from that interval or a prefix of a file that only grows, or fail in a way that clients retry.
+Each lane is a thread with its own directory. It changes one file at a time through gfs-cli, Python, fsspec, one of two
+mounts or S3, and compares these interfaces, snapshots and both mirrors with the model. A GET that overlaps changes must
+return a version from that interval or a prefix of a file that only grows, or fail in a way that clients retry.
 
 An operation is a change or a comparison. The seed determines the operations of each lane, but not their timing.
 After a failure, lane-N.log lists the changes.
@@ -21,7 +21,7 @@ from random import Random
 import site_test  # noqa: F401; first, because it sets the search paths
 import gfs
 from bare_site import Tally, run_isolated
-from differential_clients import S3, Cli, Directory, Library, SnapshotS3, retry
+from differential_clients import KEEP_SIZE, PUNCH_HOLE, S3, ZERO_RANGE, Cli, Directory, Fsspec, Library, SnapshotS3, retry
 from differential_model import ModelFile, Version, describe, difference
 from gateways import add_access_key, connect, secret_of
 from mirror_copies import connect_to_centre
@@ -29,6 +29,7 @@ from site_gateways import ADDRESSES
 from timeline import TIMEOUT, note
 
 MIB = 1 << 20
+CHUNK = 64 * MIB
 PACKED_MAX = 256 << 10
 SLOW_GET_BYTES = 24 * MIB  # more than the gateway and the sockets buffer
 FILES_PER_LANE = 5
@@ -60,7 +61,8 @@ class Lane:
         self.s3, self.snapshot_s3 = S3(gateways["/site"]), SnapshotS3(gateways["/.snapshots"])
         self.with_handles = [self.python, *self.mounts]
         self.native = [self.cli, *self.with_handles]
-        self.interfaces = [*self.native, self.s3]
+        self.fsspec = Fsspec(site.cluster.address, site.key)
+        self.interfaces = [*self.native, self.fsspec, self.s3]
         self.usb, self.centre = Directory("usb", site.usb.path), Library("centre", connect_to_centre(site), local)
         self.readers, self.running_gets = ThreadPoolExecutor(3), []
 
@@ -77,7 +79,9 @@ class Lane:
             self.work_until(self.operations * (number + 1) / rounds)
             if (self.number + number) % 8 < 2:
                 self.change_during_slow_get(in_place=(self.number + number) % 2 == 0)
-            self.compare_tree("snapshot", [*self.native, self.snapshot_s3], snapshot, frozen)
+            if (self.number + number) % 8 == 2 and self.operations >= OPERATIONS_PER_ROUND // 2:
+                self.change_large_log()
+            self.compare_tree("snapshot", [*self.native, self.fsspec, self.snapshot_s3], snapshot, frozen)
             self.python.client.remove_snapshot(os.path.basename(snapshot))
             self.count(changes, "remove snapshot", self.python)
             self.compare_tree("read", self.interfaces, self.directory, self.contents())
@@ -88,7 +92,8 @@ class Lane:
             file = self.random.choice(self.files)
             kinds = [self.replace, self.create, self.append] if file.data is None else [
                 self.replace, self.replace, self.rewrite, self.patch, self.patch_keeping_mtime, self.write_at,
-                self.extend, self.append, self.truncate, self.copy, self.rename, self.remove]
+                self.extend, self.append, self.truncate, self.punch, self.copy, self.copy_range, self.rename,
+                self.remove]
             self.random.choice(kinds)(file)
             # Sometimes the next change follows without a read that would refresh a cache.
             for interface in self.random.sample(self.interfaces, self.random.choice([0, 3, 5, 5])):
@@ -200,6 +205,54 @@ class Lane:
         size = self.random.choice([0, self.random.randint(0, len(file.data)), len(file.data) + len(self.new_data())])
         with self.change("truncate", self.native, file, Version(file.data[:size].ljust(size, b"\0"))) as interface:
             interface.truncate(file.path, size)
+
+    def punch(self, file, place=None):
+        offset, size = place or (self.random.randint(0, len(file.data)),
+                                 self.random.choice([1 + len(self.new_data()), self.random.randint(1, MIB)]))
+        mode = self.random.choice([PUNCH_HOLE | KEEP_SIZE, ZERO_RANGE | KEEP_SIZE, ZERO_RANGE])
+        zeros = bytes(min(size, len(file.data) - offset) if mode & KEEP_SIZE else size)
+        version = Version(file.data[:offset] + zeros + file.data[offset + size:])
+        with self.change("punch", self.mounts, file, version) as mount:
+            print(f"  mode {mode}, {size} bytes at {offset}", file=self.log)
+            mount.fallocate(file.path, mode, offset, size)
+
+    def copy_range(self, source, whole=False):
+        target = self.choose_target(source)
+        old, start, offset = b"", 0, 0
+        if target.data and not whole and self.random.random() < 0.4:
+            old = target.data
+            start, offset = self.random.randint(0, len(source.data)), self.random.randint(0, len(old))
+        data = source.data[start:]
+        version = Version(old[:offset] + data + old[offset + len(data):], None if target.data else 0)
+        with self.change("copy_file_range", self.mounts, target, version) as mount:
+            print(f"  from {start} of {source.path} to {offset}", file=self.log)
+            mount.copy_range(source.path, target.path, "r+b" if old else "wb", start, offset)
+        return target
+
+    def change_large_log(self):
+        """The log gets a gap at the end of its first chunk. Its copy has none, and can share both chunks."""
+        def compare_everywhere(file):
+            for interface in self.interfaces:
+                self.compare(file, interface)
+
+        log = self.random.choice(self.files)
+        self.replace(log, b"start")
+        data = self.random.randbytes(CHUNK + 2 * MIB)
+        version = Version(log.data + data, len(log.data), appended=True)
+        with self.change("append", self.with_handles, log, version) as interface, interface.open(log.path, "ab") as end:
+            for start in range(0, len(data), 700_000):
+                end.write(data[start:start + 700_000])
+        assert self.python.client.stat(log.path).size > len(log.data), f"{log.path} has no gap"
+        compare_everywhere(log)
+        self.punch(log, (CHUNK - MIB, MIB + 100))
+        compare_everywhere(log)
+        copy = self.copy_range(log, whole=True)
+        second = self.copy_range(copy, whole=True)
+        self.punch(copy, (CHUNK - 100, MIB))
+        compare_everywhere(copy)
+        compare_everywhere(second)
+        for file in (log, copy, second):
+            self.replace(file)
 
     def choose_target(self, source):
         return self.random.choice([file for file in self.files if file is not source])

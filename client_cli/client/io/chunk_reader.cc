@@ -600,7 +600,7 @@ Task<bool> ChunkReader::wait_for_more(ChunkAt at, std::uint64_t known, Duration 
 }
 
 Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layout, bool stale_ok, Duration patience,
-                                              Attempts& attempts, Instant deadline) {
+                                              Attempts& attempts, Instant deadline, std::vector<std::uint32_t>* holes) {
   if (layout.packed) co_return End{layout.length};
   const End lost{.size = layout.sealed ? layout.length : 0, .in_doubt = true, .lost = true};
   if (is_known_short(layout)) co_return lost;
@@ -610,6 +610,7 @@ Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layou
   for (const bus::Member& member : members) {
     bus::ChunkLength ask{layout.handle, layout.readable(), stale_ok};
     ask.synced = layout.synced;
+    ask.holes = holes != nullptr;
     bus::Peer to = bus::Peer::at(member.control);
     bus::CallOptions options = context_.one_try(deadline);
     options.deadline = std::min(options.deadline, std::max(patience, context_.network_time(member)));
@@ -620,6 +621,8 @@ Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layou
       reply = fail(Code::missing_data, "chunk {} has only {} of its synced bytes", layout.handle, reply->length);
     if (reply && reply->length <= context_.master.chunk_size()) {
       co_await check_still_here(at, layout, reply->version, deadline);
+      // With --ack primary, a secondary may still have a hole where an acknowledged write belongs.
+      if (holes != nullptr && member.server == layout.primary) *holes = std::move(reply->holes);
       co_return End{reply->length, reply->in_doubt};
     }
     if (reply) {

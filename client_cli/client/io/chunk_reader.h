@@ -52,11 +52,14 @@ class ChunkReader {
   Task<std::optional<std::uint32_t>> checksum(ChunkAt at, std::uint64_t offset, std::uint64_t size);
   // The same for the digest of an append with these bytes.
   Task<std::optional<std::uint32_t>> digest(ChunkAt at, std::uint64_t offset, std::uint64_t size);
-  // The first stored bytes at or after `offset`, up to the end of their chunk; nothing if only holes follow.
+  // The first stored bytes at or after `offset`, up to a hole or the end of their chunk; nothing if only holes follow.
   struct Extent {
     std::uint64_t begin = 0, end = 0;
   };
   Task<std::optional<Extent>> find_data(InodeId inode, std::string path, std::uint64_t offset);
+  // The bytes below `size` that are holes in the file's first chunks, as far as the servers tell it by the deadline.
+  Task<std::uint64_t> count_holes(InodeId inode, std::string path, std::uint32_t chunks, std::uint64_t size,
+                                  Instant deadline);
   // Reads any range of the pack that holds a file, in a single attempt. Returns fewer bytes where the pack ends, and none
   // if the attempt fails, the file has left the pack, or the key may read only the file's part.
   Task<Bytes> read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size);
@@ -152,9 +155,12 @@ class ChunkReader {
   // tell how far a chunk is committed. The next layout shows the result.
   Task<> make_active(ChunkAt at, Attempts& attempts, Instant deadline);
   // The chunk's committed length, or End::lost. Notes failed members in `attempts`. stale_version:
-  // the file does not have this chunk any more.
+  // the file does not have this chunk any more. `holes`, if not null, receives bus::ChunkLength::Reply::holes.
   Task<End> length_of(ChunkAt at, bus::ChunkLayout layout, bool stale_ok, Duration patience, Attempts& attempts,
-                      Instant deadline);
+                      Instant deadline, std::vector<std::uint32_t>* holes = nullptr);
+  Task<std::uint64_t> count_holes_in(ChunkAt at, std::uint64_t size, Instant deadline);
+  // The stored parts of a chunk, in order, as offsets in the file.
+  Task<std::vector<Extent>> extents_of(ChunkAt at, bus::ChunkLayout layout, Instant deadline);
 
   Context& context_;
   std::set<ChunkVersion> lost_;

@@ -8,6 +8,7 @@ namespace gfs::client {
 namespace {
 
 constexpr std::uint32_t kHolePage = 16;  // layouts
+constexpr std::uint32_t kCountedChunksMax = 64;
 
 }  // namespace
 
@@ -95,22 +96,57 @@ Task<std::optional<std::uint32_t>> ChunkReader::digest(ChunkAt at, std::uint64_t
 }
 
 // Whatever is uncertain counts as data, so that a read decides.
+Task<std::vector<ChunkReader::Extent>> ChunkReader::extents_of(ChunkAt at, bus::ChunkLayout layout, Instant deadline) {
+  const std::uint64_t chunk_size = context_.master.chunk_size(), begin = layout.index * chunk_size;
+  Attempts attempts("length of " + at.text());
+  std::vector<std::uint32_t> borders;
+  const Result<End> length = co_await length_of(at, layout, context_.master.on_shadow(),
+                                                context_.settings.call_deadline, attempts, deadline, &borders)
+                                 .outcome();
+  if (!length || length->in_doubt) co_return std::vector<Extent>{{begin, begin + chunk_size}};
+  const bool is_sound = borders.size() % 2 == 0 && std::ranges::is_sorted(borders) &&
+                        (borders.empty() || borders.back() * kBlockSize < length->size);
+  std::vector<Extent> extents{{begin, begin + length->size}};
+  for (std::size_t i = 0; is_sound && i < borders.size(); i += 2) {
+    extents.back().end = begin + borders[i] * kBlockSize;
+    extents.push_back({begin + borders[i + 1] * kBlockSize, begin + length->size});
+  }
+  std::erase_if(extents, [](const Extent& one) { return one.begin == one.end; });
+  co_return extents;
+}
+
 Task<std::optional<ChunkReader::Extent>> ChunkReader::find_data(InodeId inode, std::string path, std::uint64_t offset) {
-  const std::uint64_t chunk_size = context_.master.chunk_size();
-  for (auto first = static_cast<std::uint32_t>(offset / chunk_size);; first += kHolePage) {
+  for (auto first = static_cast<std::uint32_t>(offset / context_.master.chunk_size());; first += kHolePage) {
     const bus::LocateForRead::Reply page = co_await ask_page(inode, first, kHolePage, path, context_.deadline());
     for (const bus::ChunkLayout& layout : page.layout) {
       const ChunkAt at{inode, layout.index, path};
-      Attempts attempts("length of " + at.text());
-      const Result<End> length = co_await length_of(at, layout, context_.master.on_shadow(),
-                                                    context_.settings.call_deadline, attempts, context_.deadline())
-                                     .outcome();
-      const std::uint64_t begin = layout.index * chunk_size;
-      const Extent stored{std::max(offset, begin), begin + (length && !length->in_doubt ? length->size : chunk_size)};
-      if (stored.begin < stored.end) co_return stored;
+      const std::vector<Extent> extents = co_await extents_of(at, layout, context_.deadline());
+      const auto found = std::ranges::upper_bound(extents, offset, {}, &Extent::end);
+      if (found != extents.end()) co_return Extent{std::max(offset, found->begin), found->end};
     }
     if (first + std::uint64_t{kHolePage} >= page.chunks) co_return std::nullopt;
   }
+}
+
+Task<std::uint64_t> ChunkReader::count_holes(InodeId inode, std::string path, std::uint32_t chunks, std::uint64_t size,
+                                             Instant deadline) {
+  std::vector<Task<std::uint64_t>> requests;
+  for (std::uint32_t index = 0; index < std::min(chunks, kCountedChunksMax); ++index)
+    requests.push_back(count_holes_in({inode, index, path}, size, deadline));
+  const std::vector<Result<std::uint64_t>> counts = co_await all_of(std::move(requests));
+  std::uint64_t holes = 0;
+  for (const Result<std::uint64_t>& count : counts) holes += count.value_or(0);
+  co_return holes;
+}
+
+Task<std::uint64_t> ChunkReader::count_holes_in(ChunkAt at, std::uint64_t size, Instant deadline) {
+  const std::uint64_t chunk_size = context_.master.chunk_size();
+  const bus::ChunkLayout layout = co_await locate(at, deadline);
+  if (layout.handle.value == 0) co_return 0;
+  const std::vector<Extent> extents = co_await extents_of(at, layout, deadline);
+  std::uint64_t holes = std::min(chunk_size, size - std::min(size, at.index * chunk_size));
+  for (const Extent& data : extents) holes -= std::min(data.end, size) - std::min(data.begin, size);
+  co_return holes;
 }
 
 }  // namespace gfs::client

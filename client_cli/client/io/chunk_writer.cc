@@ -19,6 +19,7 @@ Acknowledged acknowledged_by(const bus::ChunkLayout& layout, const bus::WriteChu
   Acknowledged by = Acknowledged::by(layout);
   by.serial = reply.serial;
   by.completion = completion;
+  by.length = reply.length;
   if (reply.synced) by.synced_length = reply.length;
   return by;
 }
@@ -49,7 +50,7 @@ Result<bus::Member> primary_of(const bus::ChunkLayout& layout) {
               layout.version, layout.members.size());
 }
 
-Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
+Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Content content, Instant deadline,
                                          Acknowledged* version, SyncHint hint, Turn turn) {
   RequestId id = context_.master.next_request();
   WriteFloors::Wanted wanted(context_.floors, {at.inode, at.index}, id.sequence);
@@ -58,11 +59,11 @@ Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes
         co_await with_deadline(context_.executor, deadline, "older writes", until_cleared(wanted)).outcome();
     if (!alone) {
       co_await fail(Code::unavailable, "write of {} bytes at {} of {}: older writes to the chunk have no outcome yet",
-                    bytes.size(), offset, at.text());  // nothing was sent
+                    content.size(), offset, at.text());  // nothing was sent
     }
   }
   Result<Acknowledged> written =
-      co_await write_as(id, wanted, std::move(at), offset, std::move(bytes), deadline, hint, turn).outcome();
+      co_await write_as(id, wanted, std::move(at), offset, std::move(content), deadline, hint, turn).outcome();
   if (written || written.error().outcome() == Outcome::did_not_happen) wanted.decided();
   const Acknowledged applied = co_await std::move(written);
   if (version != nullptr) *version = applied;
@@ -70,15 +71,15 @@ Task<ChunkHandle> ChunkWriter::try_write(ChunkAt at, std::uint64_t offset, Bytes
 }
 
 Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset,
-                                         Bytes bytes, Instant deadline, SyncHint hint, Turn turn) {
+                                         Content content, Instant deadline, SyncHint hint, Turn turn) {
   bus::PushFragment fragment;
   fragment.id = id;
   fragment.offset = offset;
-  fragment.crcs = piece_checksums(offset, bytes);
-  fragment.payload = bytes;
+  fragment.crcs = piece_checksums(offset, content.bytes);
+  fragment.payload = content.bytes;
   std::uint32_t digest = digest_of(fragment.crcs);
   Operation operation{at, deadline,
-                      Attempts(fmt::format("write of {} bytes at {} of {}", bytes.size(), offset, at.text()))};
+                      Attempts(fmt::format("write of {} bytes at {} of {}", content.size(), offset, at.text()))};
   operation.keeps_description = hint == SyncHint::before_naming;
   ChunkVersion staged;  // whose members have got the bytes
   Instant sent;
@@ -88,12 +89,12 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
     context_.blocked_ports.rotate(chain, operation.first_hop, context_.executor.now());
     fragment.handle = operation.layout.handle;
     const bool precedes_sync = hint != SyncHint::none && hint != SyncHint::before_naming;
-    const bool carries = (precedes_sync && taking_payloads_.contains(primary.server)) ||
+    const bool carries = content.hole > 0 || (precedes_sync && taking_payloads_.contains(primary.server)) ||
                          context_.blocked_ports.contains_all(chain, context_.executor.now());
     const bool is_staged = std::exchange(staged, {}) == version_of(operation.layout);
     if (turn == Turn::reserved && !is_staged) {
       auto reserved =
-          co_await reserve(&context_, &operation.layout, primary, id, bytes.size(), &operation.deadline).outcome();
+          co_await reserve(&context_, &operation.layout, primary, id, content.size(), &operation.deadline).outcome();
       if (!reserved) {
         operation.attempts.failed(server_text(primary), reserved.error());
         co_await recover(operation, reserved.error(), primary.server);
@@ -112,13 +113,14 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
     Result<bus::WriteChunk::Reply> written;
     for (bool again = true; again;) {
       const std::uint64_t floor = MUTANT("floor_never_raised") ? 0 : wanted.floor();
-      bus::WriteChunk order{operation.layout.handle, operation.layout.version, offset, bytes.size(), digest, floor};
+      bus::WriteChunk order{operation.layout.handle, operation.layout.version, offset, content.size(), digest, floor};
       order.more = hint == SyncHint::after_more_writes;
       order.sync = hint == SyncHint::after_this_write;
       order.unnamed = hint == SyncHint::before_naming;
+      order.punch = content.hole > 0;
       if (carries) {
         order.crcs = fragment.crcs;
-        order.payload = bytes;
+        order.payload = content.bytes;
       }
       bus::Peer to = bus::Peer::at(primary.control);
       bus::CallOptions options = context_.one_try(operation.deadline, id);

@@ -40,6 +40,7 @@ struct Acknowledged : ChunkVersion {
   Serial serial = {};                               // of the mutation; 0: unknown
   std::optional<std::uint64_t> synced_length = {};  // of the chunk, if it was synced together with the mutation
   Pace::Completion completion = {};                 // of a write
+  std::uint64_t length = 0;                         // of the chunk, after a write
   static Acknowledged by(const bus::ChunkLayout& layout) { return {version_of(layout), layout.loss_stamp}; }
 };
 
@@ -57,7 +58,13 @@ class ChunkWriter {
   Task<ChunkHandle> write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline,
                           Acknowledged* version = nullptr, SyncHint hint = SyncHint::none, Turn turn = Turn::now) {
     return context_.meter.measure(Meter::Op::write,
-                                  try_write(std::move(at), offset, std::move(bytes), deadline, version, hint, turn));
+                                  try_write(std::move(at), offset, {std::move(bytes)}, deadline, version, hint, turn));
+  }
+  // Makes a hole of a range within the chunk, as far as the chunk reaches. Needs log level 9.
+  Task<ChunkHandle> punch(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline,
+                          Acknowledged* version) {
+    return context_.meter.measure(Meter::Op::write, try_write(std::move(at), offset, {{}, size}, deadline, version,
+                                                              SyncHint::after_this_write, Turn::now));
   }
   // Done when everything acknowledged so far is on every member's disk: of chunk `written` or, if a copy has replaced
   // it since, of the copy. Gives the chunk's length; nothing if the chunk was truncated away. `version`, if not null,
@@ -79,12 +86,18 @@ class ChunkWriter {
 
  private:
   struct Operation;
+  // What a write puts into its range: either bytes or a hole.
+  struct Content {
+    Bytes bytes;
+    std::uint64_t hole = 0;
+    std::uint64_t size() const { return bytes.size() + hole; }
+  };
 
-  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Bytes bytes, Instant deadline, Acknowledged* version,
-                              SyncHint hint, Turn turn);
+  Task<ChunkHandle> try_write(ChunkAt at, std::uint64_t offset, Content content, Instant deadline,
+                              Acknowledged* version, SyncHint hint, Turn turn);
   Task<std::optional<std::uint64_t>> try_sync(ChunkAt at, ChunkHandle written, Instant deadline, Acknowledged* version);
-  Task<Acknowledged> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset, Bytes bytes,
-                              Instant deadline, SyncHint hint, Turn turn);
+  Task<Acknowledged> write_as(RequestId id, WriteFloors::Wanted& wanted, ChunkAt at, std::uint64_t offset,
+                              Content content, Instant deadline, SyncHint hint, Turn turn);
   // Finds the layout and the primary for the next try. Repeats what fails, or ends with the operation's error.
   Task<bus::Member> next_primary(Operation& operation);
   Task<bus::ChunkLayout> ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline,

@@ -335,6 +335,21 @@ Task<> OpenFile::write_fragment(Admitted admitted, InFlight::Ticket ticket, Sync
   size_ = std::max(size_, write.end);
 }
 
+Task<> OpenFile::punch(std::uint64_t offset, std::uint64_t size) {
+  co_await check_writable(offset, size);
+  const InFlight::Ticket ticket = in_flight_.begin();
+  const auto index = static_cast<std::uint32_t>(offset / context_.master.chunk_size());
+  const std::uint64_t begin = offset % context_.master.chunk_size();
+  written_from_ = std::min(written_from_, offset);
+  co_await claim_from(offset);
+  Acknowledged by;
+  (void)co_await writer_.punch(chunk(index), begin, size, context_.deadline(), &by);
+  if (begin >= by.length) co_return;
+  size = std::min(size, by.length - begin);
+  unsynced_.note_write(index, by, begin, {size, crc32c_zeros(size)});
+  ++writes_;
+}
+
 Task<> OpenFile::sync() {
   co_await check_open();
   co_await save(std::exchange(written_from_, bus::SetSize::kNowhere), false);

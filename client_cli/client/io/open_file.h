@@ -65,6 +65,8 @@ class OpenFile final : public File {
   Task<FileInfo> stat();
   // Syncs earlier writes first. not_found: the file was removed, or has no name yet.
   Task<> truncate(std::uint64_t size);
+  // Makes a hole of a range within a chunk that exists. It counts as a write. Needs log level 9.
+  Task<> punch(std::uint64_t offset, std::uint64_t size);
   // Like sync(), but also covers the bytes that the file had when it was opened. Their writer may not have synced them.
   Task<> sync_all();
 

@@ -22,13 +22,16 @@ void UnsyncedWrites::note_write(std::uint32_t index, Acknowledged by, std::uint6
   if (by.serial.value == 0) chunk.is_ordered = false;
   if (chunk.loss_stamp == 0 || (by.loss_stamp != 0 && by.loss_stamp < chunk.loss_stamp))
     chunk.loss_stamp = by.loss_stamp;
-  const std::uint64_t epoch = bus::epoch_of(by.loss_stamp);
+  note_handle(index, by.handle, bus::epoch_of(by.loss_stamp));
+}
+
+void UnsyncedWrites::note_handle(std::uint32_t index, ChunkHandle given, std::uint64_t epoch) {
   if (epoch == 0) return;
   epoch_ = epoch_ == 0 ? epoch : std::min(epoch_, epoch);
   latest_epoch_ = std::max(latest_epoch_, epoch);
   // A chunk of a later epoch may have taken the place of a lost one.
   ChunkHandle& handle = handles_[index];
-  if (handle.value == 0 || epoch == epoch_) handle = std::max(handle, by.handle);
+  if (handle.value == 0 || epoch == epoch_) handle = std::max(handle, given);
   if (handles_.size() > kHandlesMax) handles_.erase(handles_.begin());
 }
 

@@ -26,6 +26,8 @@ class UnsyncedWrites {
 
   void note_write(std::uint32_t index, Acknowledged by, std::uint64_t offset, WrittenRanges::Range range);
   void note_append(std::uint32_t index, Acknowledged by, std::uint64_t offset, WrittenRanges::Range range, bool repeat);
+  // The file has got this chunk in this log epoch, and must still have it after a restore. Epoch 0: unknown.
+  void note_handle(std::uint32_t index, ChunkHandle given, std::uint64_t epoch);
   // The next sync also covers this chunk, although its content cannot be checked.
   void note_chunk(std::uint32_t index, ChunkHandle handle = {});
 

@@ -25,8 +25,13 @@ class SparseReader {
   Task<Piece> next();
 
  private:
+  Task<Piece> skip_to(std::uint64_t end);
+  // How much of `rest_` precedes the first block of zeros that may be a hole.
+  std::uint64_t bytes_before_zeros() const;
+
   client::OpenFile& file_;
   std::uint64_t at_;
+  Bytes rest_;              // read from `at_` on, and not returned yet
   std::uint64_t data_end_;  // there is no hole before this offset
 };
 

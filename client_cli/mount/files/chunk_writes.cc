@@ -63,12 +63,16 @@ client::SyncHint ChunkWrites::hint_for(const DirtyRanges& dirty, DirtyRanges::Ra
   return is_last ? client::SyncHint::after_this_write : client::SyncHint::after_more_writes;
 }
 
-void ChunkWrites::start(Patch patch, client::SyncHint hint) {
+client::OpenFile& ChunkWrites::file() {
   Connection& connection = services_.connection;
   if (!file_) {
     file_ = std::make_unique<client::OpenFile>(connection.context, connection.reader, connection.writer, view_.info(),
                                                client::OpenFile::For::writing_mounted);
   }
+  return *file_;
+}
+
+void ChunkWrites::start(Patch patch, client::SyncHint hint) {
   bytes_ += patch.bytes.size();
   ++unsynced_;
   const auto place = flying_.insert(flying_.end(), patch);
@@ -101,10 +105,30 @@ Task<> ChunkWrites::fill_last_chunk(std::uint64_t offset) {
 
 Task<> ChunkWrites::write_stored(std::uint64_t offset, Bytes bytes, client::SyncHint hint) {
   written_.from = std::min(written_.from, offset);
-  const auto attempt = [&] { return file_->write(offset, bytes, hint); };
+  const auto attempt = [&] { return file().write(offset, bytes, hint); };
   co_await services_.connection.persist<void>(attempt);
   view_.note_landed(offset);
   written_.size = std::max(written_.size, offset + bytes.size());
+}
+
+// Only chunks with data in the range are asked, because locating any other one would create it.
+Task<> ChunkWrites::punch(std::uint64_t offset, std::uint64_t size) {
+  const std::uint64_t chunk_size = services_.connection.chunk_size();
+  const std::uint64_t end = view_.map().locate(offset + size - 1).offset + 1;
+  for (std::uint64_t at = std::max(view_.map().locate(offset).offset, view_.map().begin()); at < end;) {
+    const std::optional<client::ChunkReader::Extent> data = co_await view_.find_data(at);
+    if (!data || data->begin >= end) break;
+    at = std::min(end, (data->begin / chunk_size + 1) * chunk_size);
+    written_.from = std::min(written_.from, data->begin);
+    ++unsynced_;
+    const auto attempt = [&] { return file().punch(data->begin, at - data->begin); };
+    co_await services_.connection.persist<void>(attempt);
+    view_.note_landed(data->begin);
+  }
+}
+
+void ChunkWrites::note_shared(const bus::ShareChunks::Reply& last) {
+  if (last.handle.value != 0) file().unsynced().note_handle(last.index, last.handle, last.epoch);
 }
 
 Task<ChunkWrites::Synced> ChunkWrites::sync() {

@@ -10,6 +10,7 @@
 #include <list>
 #include <memory>
 
+#include "bus/messages/client/inode.h"
 #include "bus/messages/client/master.h"
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/mount/files/dirty_ranges.h"
@@ -26,6 +27,10 @@ class ChunkWrites {
   // Starts the writes of dirty ranges, and calls `starting` before each. The view must be up to date.
   enum class Send : std::uint8_t { whole_blocks, everything, for_sync };
   Task<> send(DirtyRanges& dirty, Send what, std::function<void()> starting);
+  // Makes a hole of a range of the file, and counts as a write. No write may be in flight, or start meanwhile.
+  Task<> punch(std::uint64_t offset, std::uint64_t size);
+  // The file has got chunks of another one, which a restore may take away again.
+  void note_shared(const bus::ShareChunks::Reply& last);
   // The end of the writes that were started since forget_sent().
   std::uint64_t sent_end() const { return sent_end_; }
   void forget_sent() { sent_end_ = 0; }
@@ -48,6 +53,7 @@ class ChunkWrites {
   std::uint64_t bytes() const { return bytes_; }        // in flight
 
  private:
+  client::OpenFile& file();
   bool has_room(DirtyRanges::Range range) const;
   // Becomes ready when a write has ended.
   Future<void> progress() { return progress_.wait(); }

@@ -1,6 +1,7 @@
 #include "client_cli/mount/files/file.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/log.h"
@@ -29,6 +30,20 @@ File::File(Services& services, Node& node)
       claim_(services.connection.executor(), std::bind_front(&File::send_claim, this),
              [this] { return clean() && failures_ == 0; }) {}
 
+template <class T>
+Task<T> File::in_turn(Task<T> work) {
+  co_await check_failures(failures_);
+  Result<T> done = co_await detached(group_, take_turn(std::move(work))).outcome();
+  co_await check_failures(failures_);
+  co_return co_await std::move(done);
+}
+
+template <class T>
+Task<T> File::take_turn(Task<T> work) {
+  const Semaphore::Held turn = co_await turn_.take(1);
+  co_return co_await std::move(work);
+}
+
 std::uint64_t File::size() const {
   return std::max({view_.size(), dirty_.end(), chunks_.sent_end(), appends_.end(), wal_index_.size(),
                    indexed_writes_.size_min(failures_)});
@@ -36,7 +51,7 @@ std::uint64_t File::size() const {
 
 void File::show_in(InodeRecord& record) const {
   record.size = size();
-  record.holes = dirty_.empty() && chunks_.sent_end() == 0 ? view_.holes() : 0;
+  record.holes = dirty_.empty() && chunks_.sent_end() == 0 ? std::max(record.holes, view_.holes()) : 0;
   pending_.show_in(record);
 }
 
@@ -143,6 +158,12 @@ Task<> File::resize(std::uint64_t size) {
 
 Task<> File::extend(std::uint64_t size) { return in_turn(grow(size)); }
 
+Task<bool> File::punch(std::uint64_t offset, std::uint64_t size) { return in_turn(punch_chunks(offset, size)); }
+
+Task<bool> File::share(InodeId source, std::uint64_t offset, std::uint64_t size) {
+  return in_turn(take_chunks(source, offset, size));
+}
+
 Task<> File::commit(Commit what) {
   if (!clean()) co_await in_turn(save(what));
 }
@@ -194,18 +215,6 @@ void File::flush_within(Duration delay) {
     flush_due_ = Instant::max();
     if (!abandoned_ && !std::exchange(flushing_, true)) group_.spawn(take_turn(flush(true)));
   });
-}
-
-Task<> File::in_turn(Task<> work) {
-  co_await check_failures(failures_);
-  const Result<> done = co_await detached(group_, take_turn(std::move(work))).outcome();
-  co_await check_failures(failures_);
-  co_await Result<>(done);
-}
-
-Task<> File::take_turn(Task<> work) {
-  const Semaphore::Held turn = co_await turn_.take(1);
-  co_await std::move(work);
 }
 
 Task<> File::flush(bool partial_blocks) {
@@ -333,9 +342,26 @@ void File::note_reported(std::int64_t time_ns, bool closing) {
   if (closing) incomplete_ = only_created_ = false;
 }
 
+Task<> File::save_data() {
+  if (!dirty_.empty() || chunks_.unsynced() > 0 || appends_.unsynced() || unreported_) co_await save(Commit::all);
+}
+
+template <class Ask>
+Task<typename Ask::Reply> File::change_at_master(Ask ask, std::string what) {
+  client::Context& context = services_.connection.context;
+  if (!context.lock_holders.empty()) ask.holder = services_.session.holder();
+  const RequestId request = context.master.next_request();
+  const auto attempt = [&] { return context.master.change_again(ask, what, context.deadline(), request, {}); };
+  Result<typename Ask::Reply> done = co_await services_.connection.persist<typename Ask::Reply>(attempt).outcome();
+  view_.forget_layouts();
+  view_.forget_size();
+  // Later truncations and writes must not rely on the old size or gaps.
+  node_.expires = {};
+  co_return std::move(done);
+}
+
 Task<> File::truncate(std::uint64_t size) {
-  const bool has_data = !dirty_.empty() || chunks_.unsynced() > 0 || appends_.unsynced() || unreported_;
-  if (has_data) co_await save(Commit::all);
+  co_await save_data();
   co_await view_.update();
   co_await wait_for_lease();
   const InodeRecord& record = view_.record();
@@ -348,17 +374,8 @@ Task<> File::truncate(std::uint64_t size) {
   co_await services_.session.barrier();
   // Emptying a file other than a log makes it incomplete in the same step.
   if (size > 0 || record.appends) co_await claim_.cover(client::WriteClaim::kNoBytes);
-  client::Context& context = services_.connection.context;
-  const bus::LockHolder holder = context.lock_holders.empty() ? bus::LockHolder() : services_.session.holder();
-  const bus::TruncateInode ask{view_.inode(), view_.map().stored_size(size), true, holder};
-  const RequestId request = context.master.next_request();
-  const std::string what = "truncate " + view_.info().path;
-  const auto attempt = [&] { return context.master.change_again(ask, what, context.deadline(), request, {}); };
-  const Result<bus::FileInfo> done = co_await services_.connection.persist<bus::FileInfo>(attempt).outcome();
-  view_.forget_layouts();
-  view_.forget_size();
-  // Later truncations and writes must not rely on the old size or gaps.
-  node_.expires = {};
+  const bus::TruncateInode ask{view_.inode(), view_.map().stored_size(size), true};
+  const Result<bus::FileInfo> done = co_await change_at_master(ask, "truncate " + view_.info().path).outcome();
   if (!done) co_await fail(as_stale(done.error()));
   chunks_.note_truncated(done->chunks);
   appends_.note_truncated(done->chunks);
@@ -379,6 +396,43 @@ Task<> File::grow(std::uint64_t size) {
   step.size = size;
   (void)co_await services_.session.submit(std::move(step));
   incomplete_ = true;
+}
+
+Task<bool> File::punch_chunks(std::uint64_t offset, std::uint64_t size) {
+  co_await save_data();
+  co_await view_.refresh();
+  if (!view_.takes_punches()) co_await fail(Code::unknown_kind, "holes need `gfs-cli upgrade finalize`");
+  if (view_.record().pack.value != 0) co_return false;
+  if (offset + size > view_.size()) co_await view_.measure();
+  if (offset >= view_.size()) co_return true;
+  co_await claim_.cover(0);
+  co_await wait_for_lease();
+  incomplete_ = true;
+  note_written();
+  const Result<> punched = co_await chunks_.punch(offset, std::min(size, view_.size() - offset)).outcome();
+  view_.note_write();
+  note_result(punched);
+  co_await Result<>(punched);
+  co_await save(Commit::all);
+  co_return true;
+}
+
+Task<bool> File::take_chunks(InodeId source, std::uint64_t offset, std::uint64_t size) {
+  co_await save_data();
+  co_await wait_for_lease();
+  co_await services_.session.barrier();  // as in truncate()
+  const bus::ShareChunks ask{source, view_.inode(), offset, size};
+  const auto shared = co_await change_at_master(ask, "copy to " + view_.info().path).outcome();
+  // The master has changed nothing. If the bytes cannot be copied either, that gives the error.
+  constexpr std::array kRefusals{Code::conflict, Code::unknown_kind, Code::not_allowed, Code::not_found};
+  if (!shared && std::ranges::count(kRefusals, shared.error().code) > 0) co_return false;
+  if (!shared) co_await fail(as_stale(shared.error()));
+  chunks_.note_shared(*shared);
+  packed_.note_chunks();
+  incomplete_ = true;
+  note_written();
+  co_await view_.refresh();
+  co_return true;
 }
 
 void File::note_result(const Result<>& result) {

@@ -49,6 +49,11 @@ class File {
   Task<> resize(std::uint64_t size);
   // Makes the file at least this long.
   Task<> extend(std::uint64_t size);
+  // Makes a hole of the part of a range that the file has, and commits that. unknown_kind: the upgrade is not finalized.
+  // Returns false if the file is packed: the caller then writes zeros.
+  Task<bool> punch(std::uint64_t offset, std::uint64_t size);
+  // As bus::ShareChunks. Returns false if the caller must copy the bytes.
+  Task<bool> share(InodeId source, std::uint64_t offset, std::uint64_t size);
 
   enum class Commit : std::uint8_t {
     all,
@@ -91,8 +96,10 @@ class File {
   Task<> wait_for_room();
   Task<Bytes> read_with_unsent(std::uint64_t offset, std::uint64_t size, client::RangeReader& reader);
   // Runs `work` in its turn, even if the caller goes away.
-  Task<> in_turn(Task<> work);
-  Task<> take_turn(Task<> work);
+  template <class T>
+  Task<T> in_turn(Task<T> work);
+  template <class T>
+  Task<T> take_turn(Task<T> work);
 
   // These need the turn.
   Task<> flush(bool partial_blocks);
@@ -108,6 +115,12 @@ class File {
   Task<> report(bool closing);
   Task<> truncate(std::uint64_t size);
   Task<> grow(std::uint64_t size);
+  Task<bool> punch_chunks(std::uint64_t offset, std::uint64_t size);
+  Task<bool> take_chunks(InodeId source, std::uint64_t offset, std::uint64_t size);
+  Task<> save_data();
+  // Asks the master for a change that must not happen once this mount has lost its locks.
+  template <class Ask>
+  Task<typename Ask::Reply> change_at_master(Ask ask, std::string what);
 
   bool has_grown() const;
   Task<Session::Applied> submit(MountStep step, Duration delay = {}, std::uint64_t epoch = 0);

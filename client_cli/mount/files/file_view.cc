@@ -9,6 +9,7 @@ namespace gfs::mount {
 namespace {
 
 constexpr Duration kMeasuredTime = 1s;
+constexpr Duration kCountTime = 1s;  // stat() does not wait longer for the holes
 
 }  // namespace
 
@@ -42,6 +43,7 @@ Task<> FileView::refresh() {
 
 void FileView::adopt(const bus::MountLook::Reply& reply) {
   const bool is_latest = reply.stamp >= node_.stamp;
+  takes_punches_ = reply.takes_punches;
   services_.nodes.update(reply.record, reply.stamp);
   const ContentVersion version = ContentVersion::of(reply.record);
   if (version != ContentVersion::of(record())) return forget_layouts();
@@ -84,6 +86,17 @@ Task<> FileView::measure() {
   forget_layouts();
 }
 
+Task<> FileView::count_holes() {
+  const InodeRecord& file = record();
+  if (file.appends || file.chunks == 0 || file.size <= client::kFragmentMax || node_.has_counted_holes()) co_return;
+  const ContentVersion version = ContentVersion::of(file);
+  const Result<std::uint64_t> bytes =
+      co_await services_.connection.reader
+          .count_holes(inode_, info().path, file.chunks, file.size, services_.connection.now() + kCountTime)
+          .outcome();
+  node_.holes = std::make_unique<CountedHoles>(version, bytes.value_or(0), bytes.value_or(0) > 0);
+}
+
 void FileView::forget_size() {
   measured_size_ = measured_hole_ = 0;
   measure_due_ = {};
@@ -103,19 +116,24 @@ Task<Bytes> FileView::read(std::uint64_t offset, std::uint64_t size) {
   co_return Bytes::of(std::move(all));
 }
 
-Task<std::uint64_t> FileView::seek(std::uint64_t offset, bool hole) {
+Task<std::uint64_t> FileView::seek(std::uint64_t offset, bool hole, std::uint64_t end) {
+  const auto limit = [&] { return std::min(end, size()); };
   if (const std::uint64_t retained = map_.shown_size(map_.begin()); offset < retained)
     co_return hole ? offset : retained;
-  if (record().appends || record().pack.value != 0) co_return hole ? size() : offset;
-  Connection& connection = services_.connection;
-  const auto attempt = [&] { return connection.reader.find_data(inode_, info().path, offset); };
-  while (offset < size()) {
-    const auto data = co_await connection.persist<std::optional<client::ChunkReader::Extent>>(attempt);
-    if (!hole) co_return data ? std::min(data->begin, size()) : size();
+  if (record().appends || record().pack.value != 0) co_return hole ? limit() : offset;
+  while (offset < limit()) {
+    const auto data = co_await find_data(offset);
+    if (!hole) co_return data ? std::min(data->begin, limit()) : limit();
     if (!data || data->begin > offset) co_return offset;
     offset = data->end;
   }
-  co_return size();
+  co_return limit();
+}
+
+Task<std::optional<client::ChunkReader::Extent>> FileView::find_data(std::uint64_t stored) {
+  Connection& connection = services_.connection;
+  const auto attempt = [&] { return connection.reader.find_data(inode_, info().path, stored); };
+  co_return co_await connection.persist<std::optional<client::ChunkReader::Extent>>(attempt);
 }
 
 Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {

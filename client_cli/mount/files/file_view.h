@@ -23,6 +23,10 @@ class FileView {
   std::uint64_t size() const { return std::max(record().size, measured_size_); }
   // The bytes that take no space, as far as is known.
   std::uint64_t holes() const { return std::max(record().holes, measured_hole_); }
+  // Adds the holes within chunks to the node, once for each version. Programs look for holes only if stat() shows some.
+  Task<> count_holes();
+  // Whether the cluster can punch holes, according to the last refresh().
+  bool takes_punches() const { return takes_punches_; }
   // For the client library, which uses the path in error texts.
   bus::FileInfo info() const;
   // Rises whenever bytes that were read before may be outdated.
@@ -54,8 +58,11 @@ class FileView {
   // `size` bytes, or fewer if the file ends before; holes and expired bytes are zeros.
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
 
-  // As lseek() with SEEK_HOLE or SEEK_DATA, for an offset within the file. Returns size() if there is none.
-  Task<std::uint64_t> seek(std::uint64_t offset, bool hole);
+  // As lseek() with SEEK_HOLE or SEEK_DATA, for an offset within the file. Returns `end` or size(), whichever is less,
+  // if there is none before.
+  Task<std::uint64_t> seek(std::uint64_t offset, bool hole, std::uint64_t end = UINT64_MAX);
+  // As ChunkReader::find_data(), in the cluster's offsets.
+  Task<std::optional<client::ChunkReader::Extent>> find_data(std::uint64_t stored);
 
  private:
   // What the cached layouts depend on.
@@ -81,6 +88,7 @@ class FileView {
   Placement placement_;
   std::set<std::uint64_t> landed_;  // chunks that the layout cache may still list as holes
   bool written_here_ = false;       // so the record may still show a pack that the file has left
+  bool takes_punches_ = false;
   std::uint64_t generation_ = 0;
   std::uint64_t measured_size_ = 0, measured_hole_ = 0;
   std::uint64_t truncations_ = 0;  // calls of forget_size()

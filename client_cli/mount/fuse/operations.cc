@@ -198,6 +198,7 @@ fuse_file_info file_of(fuse_req_t req, const Opened& opened, int flags) {
   // Through the page cache, the kernel would split an append at a page boundary.
   file.direct_io = opens_for_writing(flags) && (flags & O_APPEND) != 0 ? 1 : 0;
   if (file.direct_io != 0) target_of(req).direct.insert(file.fh);
+  if ((flags & O_DSYNC) != 0) target_of(req).syncing.insert(file.fh);
   return file;
 }
 
@@ -261,11 +262,33 @@ void on_lseek(fuse_req_t req, fuse_ino_t node, off_t offset, int whence, fuse_fi
 }
 
 void on_fallocate(fuse_req_t req, fuse_ino_t node, int mode, off_t offset, off_t length, fuse_file_info* file) {
-  if (mode != 0) {
+  Volume& volume = volume_of(req);
+  if (mode == 0) {
+    answer({req, "fallocate", node, Call::data}, volume.allocate(file->fh, offset + length));
+  } else if (mode == FALLOC_FL_ZERO_RANGE) {
+    answer({req, "fallocate", node, Call::range}, volume.zero(file->fh, offset, length, thread_of(req)));
+  } else if (mode == (FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE) ||
+             mode == (FALLOC_FL_KEEP_SIZE | FALLOC_FL_ZERO_RANGE)) {
+    answer({req, "fallocate", node, Call::range}, volume.punch(file->fh, offset, length, thread_of(req)));
+  } else {
     fuse_reply_err(req, mode == FALLOC_FL_KEEP_SIZE ? 0 : EOPNOTSUPP);  // space is never reserved
-    return;
   }
-  answer({req, "fallocate", node, Call::data}, volume_of(req).allocate(file->fh, offset + length));
+}
+
+// After EOPNOTSUPP, the kernel copies through its pages. Only then does it sync a target that has O_SYNC.
+void on_copy_file_range(fuse_req_t req, fuse_ino_t /*source_node*/, off_t source_offset, fuse_file_info* source,
+                        fuse_ino_t node, off_t offset, fuse_file_info* file, std::size_t size, int /*flags*/) {
+  const auto reply = [](fuse_req_t done, std::uint64_t copied) {
+    copied > 0 ? fuse_reply_write(done, copied) : fuse_reply_err(done, EOPNOTSUPP);
+  };
+  if (target_of(req).syncing.contains(file->fh)) return reply(req, 0);
+  const RangeCopy range{.source = source->fh,
+                        .target = file->fh,
+                        .source_offset = static_cast<std::uint64_t>(source_offset),
+                        .target_offset = static_cast<std::uint64_t>(offset),
+                        .size = std::min<std::uint64_t>(size, INT_MAX),
+                        .thread = thread_of(req)};
+  answer({req, "copy_file_range", node, Call::range}, volume_of(req).copy(range), reply);
 }
 
 void on_fsync(fuse_req_t req, fuse_ino_t node, int data_only, fuse_file_info* file) {
@@ -278,6 +301,7 @@ void on_flush(fuse_req_t req, fuse_ino_t node, fuse_file_info* file) {
 
 void on_release(fuse_req_t req, fuse_ino_t /*node*/, fuse_file_info* file) {
   target_of(req).direct.erase(file->fh);
+  target_of(req).syncing.erase(file->fh);
   volume_of(req).release(file->fh);
   fuse_reply_err(req, 0);
 }
@@ -478,6 +502,7 @@ fuse_lowlevel_ops operations(bool xattr) {
           .flock = on_flock,
           .fallocate = on_fallocate,
           .readdirplus = on_readdir<true>,
+          .copy_file_range = on_copy_file_range,
           .lseek = on_lseek};
 }
 

@@ -16,7 +16,8 @@ inline constexpr unsigned kTransferMax = 1U << 20;
 struct Target {
   Volume& volume;
   PendingRequests requests;
-  std::set<HandleId> direct = {};  // the handles that bypass the page cache
+  std::set<HandleId> direct = {};   // the handles that bypass the page cache
+  std::set<HandleId> syncing = {};  // those that were opened with O_SYNC or O_DSYNC
 };
 
 // Without `xattr` the kernel is told that there are no extended attributes, and stops asking before each write.

@@ -53,7 +53,7 @@ KernelRequest PendingRequests::take(std::uint64_t id) { return waiting_.extract(
 void PendingRequests::reply_error(const KernelRequest& request, const Error& error) {
   const int number = errno_of(error, request.call);
   // In other calls, ESTALE only makes the kernel look the name up again.
-  const bool lost_file = number == ESTALE && request.call == Call::data;
+  const bool lost_file = number == ESTALE && (request.call == Call::data || request.call == Call::range);
   if (number == EIO || number == ENOSPC || number == EDQUOT || lost_file) log_failure(request, number, error.text());
   fuse_reply_err(request.handle, number);
 }

@@ -140,6 +140,37 @@ Task<> Descriptor::allocate(std::uint64_t size) {
   inode_->until = {};
 }
 
+void Descriptor::drop_pages(std::uint64_t offset, std::uint64_t size) {
+  auto& pages = inode_->pages;
+  pages.erase(pages.lower_bound(offset - offset % kPageSize), pages.lower_bound(offset + size));
+  inode_->until = {};
+}
+
+Task<> Descriptor::punch(std::uint64_t offset, std::uint64_t size, bool extends) {
+  const Semaphore::Held held = co_await inode_->lock.take(kExclusive);
+  const Semaphore::Held busy = co_await inode_->page_lock.take(kExclusive);
+  co_await (extends ? volume().zero(handle_, offset, size, thread_) : volume().punch(handle_, offset, size, thread_));
+  if (extends) calls_.kernel_.set_size(*inode_, std::max(inode_->status.size, offset + size));
+  drop_pages(offset, size);
+}
+
+Task<std::uint64_t> Descriptor::copy_from(Descriptor* source, std::uint64_t source_offset, std::uint64_t offset,
+                                          std::uint64_t size) {
+  size = std::min(size, source->inode_->status.size - std::min(source->inode_->status.size, source_offset));
+  if (size == 0) co_return 0;
+  Semaphore::Held held = co_await inode_->lock.take(kExclusive);
+  const mount::RangeCopy range{source->handle_, handle_, source_offset, offset, size, thread_};
+  if (const std::uint64_t copied = co_await volume().copy(range); copied > 0) {
+    calls_.kernel_.set_size(*inode_, std::max(inode_->status.size, offset + copied));
+    drop_pages(offset, copied);
+    co_return copied;
+  }
+  held.release();
+  const std::string bytes = co_await source->read(source_offset, size);
+  if (!bytes.empty()) co_await write(offset, bytes);
+  co_return bytes.size();
+}
+
 Task<> Descriptor::sync() {
   const Semaphore::Held held = co_await inode_->lock.take(kExclusive);
   co_await volume().sync(handle_, false);

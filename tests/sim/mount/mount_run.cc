@@ -9,6 +9,7 @@
 #include "tests/sim/mount/users/counters.h"
 #include "tests/sim/mount/users/dead_writer.h"
 #include "tests/sim/mount/users/documents.h"
+#include "tests/sim/mount/users/images.h"
 #include "tests/sim/mount/users/private_tree.h"
 #include "tests/sim/mount/users/removed_files.h"
 #include "tests/sim/mount/users/rotated_log.h"
@@ -40,7 +41,7 @@ Plan plan_with_mounts(Plan plan) {
   if (random.chance(0.2)) plan.events_kept = plan.checkpoint_after = 4 << 10;
   if (!plan.procedures.empty()) return plan;
   for (const char* user : {"tree", "log", "counters", "documents", "common", "races", "snapshots", "removed",
-                           "truncations", "dead_writer"}) {
+                           "truncations", "dead_writer", "images"}) {
     if (random.chance(0.55)) plan.procedures.insert(user);
   }
   return plan;
@@ -50,6 +51,7 @@ class MountScenario {
  public:
   MountScenario(SimExecutor& world, const Plan& plan) : scene(world, plan_with_mounts(plan)), random_(plan.seed + 77) {
     for (int i = 0; i < kMounts; ++i) trees_.emplace_back(scene, fmt::format("tree{}", i), random_.next());
+    for (int i = 0; i < kMounts; ++i) images_.emplace_back(scene, i, plan.seed * kMounts + i);
     faults_.start_mount = [this](int number) { start_mount(number); };
     faults_.restart_client = [this] { start_client(); };
   }
@@ -80,6 +82,7 @@ class MountScenario {
 
   Random random_;
   std::deque<PrivateTree> trees_;
+  std::deque<Images> images_;
   SharedLog log_{scene, random_.next()};
   Counters counters_{scene, random_.next()};
   Documents documents_{scene, random_.next()};
@@ -141,6 +144,7 @@ void MountScenario::start_mount(int number) {
   MountProcess& process = *(mounts_[number] = std::make_unique<MountProcess>(scene, number, ++lives_));
   process.note("starts");
   if (runs("tree")) process.run("posix", 1s, std::bind_front(&PrivateTree::round, &trees_[number]));
+  if (runs("images")) process.run("posix", 4s, std::bind_front(&Images::round, &images_[number]));
   if (runs("log")) process.run("append", 3s, std::bind_front(&SharedLog::round, &log_));
   if (runs("documents")) process.run("caches", 2s, std::bind_front(&Documents::round, &documents_));
   if (runs("common")) process.run("caches", 1s, std::bind_front(&CommonTree::round, &common_));
@@ -188,6 +192,7 @@ Task<> MountScenario::stop_users() {
     co_await process->programs_ended();
     co_await process->calls.idle();
     co_await trees_[process->number].recover(*process);
+    co_await images_[process->number].recover(*process);
   }
 }
 
@@ -201,6 +206,8 @@ Task<> MountScenario::check_files() {
   for (int i = 0; i < kMounts; ++i) {
     checks.push_back(trees_[i].check_all(*mounts_[(i + 1) % kMounts]));
     checks.push_back(trees_[i].check_from_outside());
+    checks.push_back(images_[i].check_all(*mounts_[(i + 1) % kMounts]));
+    checks.push_back(images_[i].check_from_outside());
     checks.push_back(check_contents(scene, *mounts_[i], "common"));
   }
   checks.push_back(log_.check_from_outside());

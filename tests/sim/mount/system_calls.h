@@ -34,6 +34,15 @@ class Descriptor {
   Task<> append(std::string bytes);
   Task<> truncate(std::uint64_t size);
   Task<> allocate(std::uint64_t size);
+  // fallocate() with FALLOC_FL_PUNCH_HOLE or, if it `extends`, with FALLOC_FL_ZERO_RANGE.
+  Task<> punch(std::uint64_t offset, std::uint64_t size, bool extends);
+  // One call of copy_file_range() into this file. Returns how much it has copied.
+  Task<std::uint64_t> copy_from(Descriptor* source, std::uint64_t source_offset, std::uint64_t offset,
+                                std::uint64_t size);
+  // lseek() with SEEK_HOLE or SEEK_DATA.
+  Task<std::optional<std::uint64_t>> seek(std::uint64_t offset, bool hole) {
+    return volume().seek(handle_, offset, hole);
+  }
   Task<> sync();
   // Each descriptor is a lock owner of its own.
   Task<> lock(mount::LockRequest request);
@@ -42,6 +51,7 @@ class Descriptor {
  private:
   Task<> read_pages(std::uint64_t offset);
   Task<> fill_pages(std::uint64_t offset, std::uint64_t size);
+  void drop_pages(std::uint64_t offset, std::uint64_t size);
   // Returns the Volume, for a new request of this descriptor's thread.
   mount::Volume& volume();
 
