@@ -161,6 +161,9 @@ void MountScenario::start_client() {
   if (runs("log")) client_tasks_.spawn(repeat(5s, [this] { return log_.client_round(); }));
   if (runs("documents")) client_tasks_.spawn(repeat(2s, [this] { return documents_.client_round(); }));
   if (runs("truncations")) client_tasks_.spawn(repeat(1s, [this] { return rotated_.client_round(); }));
+  for (Images& images : images_) {
+    if (runs("images")) client_tasks_.spawn(repeat(3s, [&images] { return images.client_round(); }));
+  }
   if (runs("snapshots")) client_tasks_.spawn(repeat(20s, [this] { return documents_.snapshot_round(); }));
   if (runs("common")) client_tasks_.spawn(repeat(2s, [this] { return common_.client_round(); }));
   if (runs("races")) client_tasks_.spawn(repeat(3s, [this] { return common_.race(mounts_); }));

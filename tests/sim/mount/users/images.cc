@@ -13,6 +13,8 @@ char byte_at(std::string_view content, std::size_t offset) { return offset < con
 }  // namespace
 
 Task<> Images::round(MountProcess& process) {
+  if (turn_.available() == 0) co_return;
+  const Semaphore::Held turn = co_await turn_.take(1);
   co_await recover(process);
   Image& image = images_.at(random_.below(images_.size()));
   if (image.path.empty()) image.path = fmt::format("image{}-{}", mount_, ++created_);
@@ -30,6 +32,25 @@ Task<> Images::round(MountProcess& process) {
   image.earlier.clear();
   scene_.closing.tell();
   co_await check(process, images_.at(random_.below(images_.size())));
+}
+
+Task<> Images::client_round() {
+  Image& image = images_.at(random_.below(images_.size()));
+  if (turn_.available() == 0 || image.content.empty() || !image.earlier.empty()) co_return;
+  const Semaphore::Held turn = co_await turn_.take(1);
+  if (!image.kept_open) {
+    const auto opened = co_await scene_.client().open(in_cluster(image.path), client::Filesystem::Open::write);
+    co_await static_cast<client::OpenFile&>(*opened).write_unclaimed();
+    image.kept_open = std::static_pointer_cast<client::OpenFile>(opened);
+  }
+  const std::uint64_t offset = random_.below(image.content.size());
+  const std::string bytes = any_bytes();
+  scene_.note("client", fmt::format("write {} at {} of {}", bytes.size(), offset, image.path));
+  image.earlier = {image.content};
+  put(image, offset, bytes);
+  co_await image.kept_open->write(offset, Bytes::of(bytes));
+  co_await image.kept_open->sync();
+  image.earlier.clear();
 }
 
 Task<> Images::change(MountProcess& process, Descriptor& file, Image& image) {
@@ -51,9 +72,8 @@ Task<> Images::change(MountProcess& process, Descriptor& file, Image& image) {
 }
 
 Task<> Images::write(MountProcess& process, Descriptor& file, Image& image) {
-  const std::uint64_t offset = any_offset(), size = random_.between(1, random_.chance(0.3) ? 4 * kBlock : 6000);
-  std::string bytes;
-  while (bytes.size() < size) bytes += fmt::format("{:x}", random_.next());
+  const std::uint64_t offset = any_offset();
+  std::string bytes = any_bytes();
   process.note(fmt::format("write {} at {}", bytes.size(), offset));
   put(image, offset, bytes);
   co_await file.write(offset, std::move(bytes));
@@ -138,6 +158,13 @@ void Images::compare(const std::string& what, std::string_view found, std::strin
   if (found == expected) return;
   scene_.found("posix", fmt::format("{} has {} bytes instead of {}, and differs at {}", what, found.size(),
                                     expected.size(), std::ranges::mismatch(found, expected).in1 - found.begin()));
+}
+
+std::string Images::any_bytes() {
+  const std::uint64_t size = random_.between(1, random_.chance(0.3) ? 4 * kBlock : 6000);
+  std::string bytes;
+  while (bytes.size() < size) bytes += fmt::format("{:x}", random_.next());
+  return bytes;
 }
 
 std::uint64_t Images::any_offset() {
