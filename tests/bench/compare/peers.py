@@ -1,4 +1,4 @@
-"""MooseFS and SeaweedFS, each with three data servers and three replicas, and set to sync what they acknowledge."""
+"""MooseFS and SeaweedFS, each with three data servers and three replicas, and set to sync as much as they can."""
 
 import http.client
 import os
@@ -17,8 +17,8 @@ ADDRESS = "10.9.9.1"  # main.py adds it to the loopback device; MooseFS accepts 
 
 def start_moosefs(daemons: Daemons, mounts: list[Path], syncs: bool = True,
                   servers: Sequence[Machine] = (Machine(ADDRESS),) * 3) -> None:
-    """With `syncs`, the master syncs its log, and chunkservers sync before they close a chunk. By default they do
-    neither. The master and the mounts run on the first server."""
+    """With `syncs`, the master syncs its log, and chunkservers sync idle chunks, for which no client waits. By
+    default they do neither. The master and the mounts run on the first server."""
     root = daemons.directory
 
     def serve(machine: Machine, program: str, name: str, ready: str, **settings: object) -> None:
