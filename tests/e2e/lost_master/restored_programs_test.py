@@ -393,9 +393,9 @@ class WritesInPlace(RestoreTest):
             file.seek(offset)
             file.write(data)
 
-    def overwrite_first(self, path, data):
+    def overwrite_first(self, path, data, offset=0):
         stamps = self.cluster.master.log().count("overwrite_stamped")
-        self.write(path, data)
+        self.write(path, data, offset)
         wait_for("the stamp", lambda: self.cluster.master.log().count("overwrite_stamped") > stamps)
 
     def overwrite_and_crash(self, path):
@@ -526,25 +526,38 @@ class WritesInPlace(RestoreTest):
         (orphan,) = self.cluster.json("orphan", "ls")
         self.assertEqual(self.cluster.cli("orphan", "get", orphan["handle"], "-").stdout[:6], b"newold")
 
-    def test_a_snapshot_with_later_writes_is_reported(self):
-        cli, master = self.cluster.cli, self.cluster.master
-        self.put("/d/overwritten", self.OLD)
-        self.put("/d/unchanged", self.OLD)
+    def test_a_snapshot_that_may_have_later_writes_is_reported(self):
+        """The second chunks of "partly" and "renewed" look alike to the restored master, but only one has changed."""
+        cli, master, second = self.cluster.cli, self.cluster.master, 64 << 20
+        for name in "overwritten", "unchanged", "partly", "renewed":
+            self.put(f"/d/{name}", self.OLD)
+        for name in "partly", "renewed":
+            self.write(f"/d/{name}", b"old", second)
         cli("append", "/d/grown", stdin=b"old")
         cli("snapshot", "create", "/d", "monday")
         master.kill(signal.SIGTERM)
         shutil.copytree(master.directory, f"{self.work}/copy")
         master.start().wait_ready()
+        for name in "partly", "renewed":
+            self.write(f"/d/{name}", b"mid")  # copies the first chunk
         cli("snapshot", "rm", "monday")
         self.back_up()
         self.overwrite_first("/d/overwritten", b"new")
+        self.overwrite_first("/d/partly", b"new", second)
+        self.overwrite_first("/d/renewed", b"new")
+        cli("lease", "revoke", self.cluster.json("chunk", "ls", "/d/renewed")[1]["handle"])
         cli("append", "/d/grown", stdin=b"new")
         master.kill()
         shutil.rmtree(master.directory)
         shutil.copytree(f"{self.work}/copy", master.directory)
         master.start(["--adopt-new-epoch"]).wait_logged("restore_settled")
         named = re.findall(rb"monday/(\w+) may", self.health())
-        self.assertEqual(set(named), {b"grown", b"overwritten"})
+        self.assertEqual(set(named), {b"grown", b"overwritten", b"partly", b"renewed"})
+        with self.connect() as client:
+            for name, expected in ("partly", b"new"), ("renewed", b"old"):
+                with client.open(f"/.snapshots/monday/{name}", "rb") as file:
+                    file.seek(second)
+                    self.assertEqual(file.read(), expected)
 
     def test_a_changed_input_is_read_whole_and_reported_but_not_removed(self):
         def work(*options):

@@ -13,6 +13,7 @@
 #include "tests/sim/guarantees/late_restore.h"
 #include "tests/sim/guarantees/mirrors.h"
 #include "tests/sim/guarantees/objects/objects_run.h"
+#include "tests/sim/guarantees/objects/restored_bucket.h"
 #include "tests/sim/guarantees/pipeline.h"
 #include "tests/sim/guarantees/versions.h"
 #include "tests/sim/guarantees/writers.h"
@@ -156,17 +157,18 @@ class Outages {
     for (const bus::Diagnose::Finding& finding : (co_await filesystem.diagnose()).findings) {
       if (finding.code != "GFS_FILES_IN_DOUBT") continue;
       log::info("files_in_doubt", {{"text", finding.text}});
-      if (has_reason_for_each(finding.text)) co_await filesystem.mute(finding.code, 1s);
+      if (co_await has_reason_for_each(filesystem, finding.text)) co_await filesystem.mute(finding.code, 1s);
     }
   }
 
-  bool has_reason_for_each(const std::string& clauses) const {
+  Task<bool> has_reason_for_each(client::Filesystem& filesystem, std::string clauses) const {
     std::istringstream in(clauses);
     for (std::string path, rest; in >> path && std::getline(in, rest, ';');) {
       const auto explains = [&path](const auto& feature) { return feature->may_lack_overwrite(path); };
-      if (std::ranges::none_of(features_, explains)) return false;
+      if (std::ranges::any_of(features_, explains)) continue;
+      if (!co_await RestoredBucket::is_intact_copy_in_doubt(filesystem, path)) co_return false;
     }
-    return true;
+    co_return true;
   }
 
   Task<> restart_servers() {

@@ -7,7 +7,7 @@ const std::string kRestoredBucket = "/restored/";
 // The first byte of each is overwritten. The key says what else happens to it.
 const std::vector<std::string> kEditedKeys = {"edited",    "grown",      "extended", "appended",
                                               "shortened", "lengthened", "plain"};
-constexpr std::uint64_t kUnpackedSize = kSiteChunkSize / 2 + 1;
+constexpr std::uint64_t kUnpackedSize = kSiteChunkSize / 2 + 1, kTwoChunksSize = kSiteChunkSize + 1;
 
 // One object stays outside the snapshot schedule until the check, so that its chunk changes in place.
 const std::string kEditedInBucket = kDirectory + kRestoredBucket + "edited", kEditedAside = "/edited-without-snapshots";
@@ -32,7 +32,7 @@ Task<> RestoredBucket::create(client::Filesystem& filesystem) {
     if (key == "plain") {
       co_await write_byte(filesystem, key, 0, 'o');
     } else {
-      const std::uint64_t size = key == "shortened" ? kSiteChunkSize + 1 : kUnpackedSize;
+      const std::uint64_t size = key == "shortened" ? kTwoChunksSize : kUnpackedSize;
       (void)co_await send({"PUT", kRestoredBucket + key, {}, std::string(size, 'o')});
     }
     etags_[key] = (co_await send({"HEAD", kRestoredBucket + key})).headers.at("etag");
@@ -80,6 +80,15 @@ Task<> RestoredBucket::check(client::Filesystem& filesystem) {
         stage_.site.found("objects", fmt::format("{} had the ETag {}, and has {} after the restore", key, old, etag));
     }
   }
+}
+
+// The write to the last chunk of "shortened" copied that chunk, which gave the shared one a new version. If the copy was
+// quarantined after the truncation, the restored object shares that chunk again, and its first chunk shows an overwrite.
+// An overwrite of the shared chunk in place would have left the same traces.
+Task<bool> RestoredBucket::is_intact_copy_in_doubt(client::Filesystem& filesystem, std::string path) {
+  if (!path.starts_with("/.snapshots/") || !path.ends_with(kRestoredBucket + "shortened")) co_return false;
+  const std::string found = co_await read_rest(co_await filesystem.open(path, client::Filesystem::Open::read));
+  co_return found == std::string(kTwoChunksSize, 'o');
 }
 
 Task<s3::HttpResponse> RestoredBucket::send(S3Request request) {

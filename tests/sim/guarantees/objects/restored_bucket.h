@@ -17,6 +17,9 @@ class RestoredBucket {
   Task<> change();
   Task<> check(client::Filesystem& filesystem);
 
+  // Whether `path` is a snapshot's copy that health may name after the restore, and still has its old bytes.
+  static Task<bool> is_intact_copy_in_doubt(client::Filesystem& filesystem, std::string path);
+
  private:
   Task<s3::HttpResponse> send(S3Request request);
 
