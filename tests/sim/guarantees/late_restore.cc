@@ -1,5 +1,7 @@
 #include "tests/sim/guarantees/late_restore.h"
 
+#include <algorithm>
+
 #include "client_cli/client/record_writer.h"
 #include "tests/sim/guarantees/objects/restored_bucket.h"
 
@@ -17,6 +19,13 @@ const std::string kClosedDatabase = "/closed.db", kOpenDatabase = "/open.db";
 const std::string kOldText = "old text", kNewText = "new text";
 constexpr std::size_t kShortSize = 3;
 constexpr Duration kScheduleEvery = 10s;
+
+std::string describe_difference(std::string_view found, std::string_view expected) {
+  constexpr std::size_t kShownMax = 40;
+  const auto at = static_cast<std::size_t>(std::ranges::mismatch(found, expected).in1 - found.begin());
+  return fmt::format("has '{}' instead of '{}' at byte {}", found.substr(at, kShownMax), expected.substr(at, kShownMax),
+                     at);
+}
 
 class LateRestore {
  public:
@@ -141,9 +150,14 @@ class LateRestore {
     std::vector<std::string> paths;
     for (const bus::ListSnapshots::Snapshot& snapshot : co_await filesystem.snapshots()) {
       if (!snapshot.name.starts_with("guarantees-10s")) continue;  // other features delete theirs before the backup
-      for (const bus::FileInfo& file : co_await filesystem.list("/.snapshots/" + snapshot.name)) {
-        if (file.type != bus::FileType::directory) paths.push_back(file.path);
-      }
+      const std::string top = "/.snapshots/" + snapshot.name;
+      bus::ListTree::Reply page;
+      do {
+        page = co_await filesystem.tree_page(top, page.next);
+        for (const bus::ListTree::Entry& entry : page.entries) {
+          if (entry.info.type != bus::FileType::directory) paths.push_back(entry.info.path);
+        }
+      } while (!page.next.empty());
     }
     if (paths.empty()) co_await fail(Code::not_found, "there is no snapshot yet");
     co_await check_each(paths.size(), [&](std::size_t number) -> Task<> {
@@ -166,7 +180,7 @@ class LateRestore {
     co_await check_each(files.size(), [&](std::size_t number) -> Task<> {
       const auto& [path, text] = files[number];
       const std::string found = co_await read(filesystem, path);
-      if (found != text) stage_.site.found("backup", fmt::format("{} has '{}' instead of '{}'", path, found, text));
+      if (found != text) stage_.site.found("backup", path + " " + describe_difference(found, text));
     });
     for (const auto& [path, mtime] : mtimes_) {
       if ((co_await filesystem.stat(path)).mtime_ms == mtime)
