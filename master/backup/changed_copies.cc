@@ -30,9 +30,9 @@ bool has_later_stamp(const MasterState& state, InodeId file, const std::map<Chun
 
 }  // namespace
 
-std::vector<ChangedCopy> find_changed_copies(const MasterState& state,
-                                             const std::map<ChunkHandle, std::uint64_t>& renewed,
-                                             const std::map<ChunkHandle, std::int64_t>& stamps) {
+std::map<InodeId, bool> find_changed_copies(const MasterState& state,
+                                            const std::map<ChunkHandle, std::uint64_t>& renewed,
+                                            const std::map<ChunkHandle, std::int64_t>& stamps) {
   std::map<InodeId, bool> found, stamped;
   for (const auto& [handle, files] : files_of(state, renewed)) {
     const std::uint64_t end = state.chunks().find(handle)->index * state.chunk_size() + renewed.at(handle);
@@ -45,9 +45,7 @@ std::vector<ChangedCopy> find_changed_copies(const MasterState& state,
       }
     }
   }
-  std::vector<ChangedCopy> copies;
-  for (const auto& [file, has_evidence] : found) copies.push_back({file, has_evidence});
-  return copies;
+  return found;
 }
 
 }  // namespace gfs::master

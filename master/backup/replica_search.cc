@@ -174,9 +174,9 @@ void ReplicaSearch::note_late_copies(ServerId server) {
 }
 
 void ReplicaSearch::doubt_changed_copies() {
-  for (const ChangedCopy& copy : find_changed_copies(state_, renewed_, change_stamps_)) {
-    log::warn("copy_may_have_later_writes", {{"path", state_.names().name_of(copy.file)}});
-    if (copy.has_evidence) doubted_.insert(copy.file);
+  for (const auto& [file, has_evidence] : find_changed_copies(state_, renewed_, change_stamps_)) {
+    log::warn("copy_may_have_later_writes", {{"path", state_.names().name_of(file)}});
+    if (has_evidence) doubted_.insert(file);
   }
   renewed_.clear();
 }
