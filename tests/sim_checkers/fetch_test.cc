@@ -228,6 +228,20 @@ TEST_F(FetchTest, MirrorsWithoutOrdersAreRankedByPosition) {
   EXPECT_TRUE(said.contains("newer by mtime, so compare the two")) << said;
 }
 
+TEST_F(FetchTest, CommitsRankDatabasesWithoutOrdersWhoseMtimesAreClose) {
+  const auto database = [this](char commits) { return header + std::string(11, '\0') + commits + "rest"; };
+  back_up();
+  for (const auto& [disk, commits, mtime_ms] :
+       {std::tuple<std::string, char, WallMs>("older", '1', 2000), {"newer", '2', 1000}}) {
+    store("db", database(commits), mtime_ms);
+    copy_to(disk);
+    ASSERT_EQ(::removexattr(fmt::format("{}/{}/db", disks, disk).c_str(), kOrder), 0);  // as 0.6.0 has copied it
+  }
+  restore();
+  for (const char* disk : {"older", "newer", "older"}) EXPECT_EQ(fetch(disk), 0U) << said;
+  EXPECT_EQ(text("db"), database('2')) << said;
+}
+
 TEST_F(FetchTest, AnOrderIsNotComparedWithTheMtimeOfAFetchedFile) {
   back_up();
   store("file", "older", 1000);
