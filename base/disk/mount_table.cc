@@ -53,7 +53,7 @@ MountTable read_mount_table(const std::string& file) {
   for (std::string line; std::getline(lines, line);) {
     std::istringstream fields(line);
     MountEntry mount;
-    fields >> mount.id >> mount.parent >> mount.device >> mount.root >> mount.point;
+    fields >> mount.id >> mount.parent >> mount.device >> mount.root >> mount.point >> mount.flags;
     for (std::string skipped; fields >> skipped && skipped != "-";) continue;
     if (!(fields >> mount.type)) continue;
     mount.options = line.substr(line.rfind(' ') + 1);  // the source before them may be empty

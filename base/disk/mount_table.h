@@ -13,7 +13,8 @@ struct MountEntry {
   std::string root;    // the directory of the file system that appears at `point`
   std::string point;
   std::string type;
-  std::string options;  // of the file system
+  std::string options;     // of the file system
+  std::string flags = {};  // of this mount, such as "rw,nosuid"
 };
 using MountTable = std::vector<MountEntry>;
 

@@ -66,9 +66,10 @@ struct Node {
   bool padded = false;                      // the kernel may have cached the page with the end of the file
   std::uint8_t patches = 0;                 // stores in a row that changed only a small share of the file
   bool watched = false;                     // as in the last record in which the file had a name
+  bool shown_set_id = false;                // the kernel may have a mode with which execve() changes the user or group
+  std::optional<Instant> created;           // by this mount
 
   bool has_counted_holes() const { return holes && holes->version == ContentVersion::of(record); }
-  std::optional<Instant> created;  // by this mount
 };
 
 class NodeTable {

@@ -87,6 +87,8 @@ std::uint32_t file_type_of(const bus::InodeRecord& record) {
   return found == kFileTypes.end() ? S_IFREG : found->second;
 }
 
+std::uint32_t set_id_bits(std::uint32_t mode) { return mode & (S_ISUID | ((mode & S_IXGRP) != 0 ? S_ISGID : 0)); }
+
 Status status_of(NodeId node, const bus::InodeRecord& record, User owner, Duration valid) {
   const Attributes& attributes = record.attributes;
   const bool directory = record.type == FileType::directory;

@@ -23,6 +23,8 @@ struct AttributeChange {
 Status status_of(NodeId node, const bus::InodeRecord& record, User owner, Duration valid);
 // The S_IF bits.
 std::uint32_t file_type_of(const bus::InodeRecord& record);
+// The bits of a mode with which execve() changes the user or the group.
+std::uint32_t set_id_bits(std::uint32_t mode);
 // The step that creates the inode in this directory, without its name. invalid_argument for an unknown type.
 Result<bus::MountStep> creation_of(const NewInode& inode, const bus::InodeRecord& directory, User owner,
                                    std::int64_t now_ns);

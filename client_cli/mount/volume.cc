@@ -87,7 +87,16 @@ Status Volume::Parts::status_of(const Node& node) const {
 
 Status Volume::Parts::show(Node& node, ThreadId thread) {
   Status status = status_of(node);
-  if (S_ISREG(status.mode)) kernel.show(node, status, thread);
+  if (!S_ISREG(status.mode)) return status;
+  if (const std::uint32_t bits = set_id_bits(status.mode); bits != 0) {
+    const std::shared_ptr<OpenFiles::Shared> shared = files.find(node.record.inode);
+    if (shared && shared->hides_set_id) {
+      status.mode &= ~bits;
+    } else {
+      node.shown_set_id = true;
+    }
+  }
+  kernel.show(node, status, thread);
   return status;
 }
 
@@ -220,6 +229,20 @@ Task<Entry> Volume::lookup(NodeId directory, std::string name) {
 }
 
 void Volume::forget(NodeId node, std::uint64_t lookups) { parts_->nodes.forget(node, lookups); }
+
+// The kernel reads the mode after the open, and another client can change it in between.
+bool Volume::hide_set_id_or_release(HandleId handle) {
+  const Result<OpenFiles::Handle*> open = parts_->files.handle(handle);
+  CHECK(open.has_value(), "the file was just opened");
+  OpenFiles::Shared& shared = *(*open)->shared;
+  if (!shared.node.shown_set_id) {
+    shared.hides_set_id = true;
+    return true;
+  }
+  shared.node.pages.reset();  // an open that fails drops no pages
+  release(handle);
+  return false;
+}
 
 Task<Status> Volume::status(NodeId node, ThreadId thread) {
   Parts& parts = *parts_;

@@ -76,6 +76,9 @@ class Volume {
   Task<Opened> open(NodeId node, bool writes, ThreadId thread);
   Task<Created> create(NodeId directory, std::string name, NewInode inode, bool exclusive);
   Task<HandleId> open_directory(NodeId node, ThreadId thread);
+  // Keeps the kernel from seeing set-ID bits on a file that was just opened, for as long as it is in use. If the kernel
+  // may know of one already, this releases the handle and returns false.
+  bool hide_set_id_or_release(HandleId handle);
 
   // Returns fewer bytes only at the end of the file. `direct`: the read bypasses the kernel's pages. Another read fails
   // with ESTALE once if the kernel does not know yet that the file has shrunk; the kernel then repeats it.

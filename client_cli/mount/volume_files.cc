@@ -329,7 +329,7 @@ Task<> Volume::Parts::write(OpenFiles::Handle* open, std::uint64_t offset, std::
 
 void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) {
   const std::uint32_t mode = status_of(shared.node).mode;
-  const std::uint32_t dropped = mode & (S_ISUID | ((mode & S_IXGRP) != 0 ? S_ISGID : 0));
+  const std::uint32_t dropped = set_id_bits(mode);
   if (dropped == 0) return;
   shared.file.change({.mode = mode & ~dropped});
   kernel.invalidate_attributes(shared.node.id);

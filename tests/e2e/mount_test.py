@@ -11,6 +11,7 @@ import json
 import mmap
 import os
 import random
+import shutil
 import signal
 import sqlite3
 import stat
@@ -497,7 +498,10 @@ class Program(MountTest):
         self.assertRaisesRegex(OSError, "Read-only", os.unlink, f"{self.path}/f")
         self.assertEqual(remount("rw"), {"nosuid", "nodev"})
         os.unlink(f"{self.path}/f")
-        self.assertEqual(remount("allow_suid"), {"nodev"})
+        self.assertIn("cannot remove nosuid", remount("allow_suid"))
+        self.assertTrue(unmount(self.path))
+        self.run_program("-o", f"key={cluster.key},allow_suid,allow_dev", self.remote, self.path)
+        self.assertEqual(remount("ro"), {"ro"})
         self.assertEqual(remount("nosuid,allow_suid,allow_dev"), {"nosuid"})
 
     def test_mistakes_are_named(self):
@@ -544,6 +548,55 @@ class Program(MountTest):
         self.assert_fails(errno.ENOTCONN, os.close, file)
         self.assertIsNone(mount_options(mount.path))
         self.assertEqual(Path(mount.start().path, "f").read_text(), "not closed")
+
+
+@unittest.skipUnless(os.geteuid() == 0, "only root can remount")
+class SetUserId(MountTest):
+    """`id` is a set-user-ID program of root, and `plain` is the same program without that bit."""
+
+    def mount_with_programs(self, options=""):
+        for name, mode in (("id", 0o4755), ("plain", 0o755)):
+            os.chmod(shutil.copy(shutil.which("id"), self.a / name), mode)
+        mount = self.new_mount(options=options)
+        os.chmod(mount.folder, 0o755)
+        return mount
+
+    def user_of(self, path, *prefix):
+        """Returns the effective user of the program when nobody runs it, or the error."""
+        command = [*prefix, "setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "env", path, "-u"]
+        done = subprocess.run(command, capture_output=True, text=True, env={**os.environ, "LC_ALL": "C"})
+        return (done.stdout + done.stderr).split(": ")[-1].strip()
+
+    def in_namespace_without_nosuid(self, mount):
+        return "unshare", "--mount", "sh", "-c", 'mount -i -o remount,bind,suid "$0" && exec "$@"', mount.path
+
+    def test_it_works_if_it_is_allowed(self):
+        self.assertEqual(self.user_of(self.mount_with_programs("allow_suid").path + "/id"), "0")
+
+    def test_a_remount_that_bypasses_the_helper_is_corrected(self):
+        mount = self.mount_with_programs()
+        for options in ("remount,bind,ro", "remount,ro"):
+            subprocess.run(["mount", "-i", "-o", options, "gfs:/", mount.path], check=True)
+            wait_for("the flags", lambda: {"ro", "nosuid", "nodev"} <= set(mount_options(mount.path)))
+            self.assertEqual(self.user_of(mount.path + "/id"), "65534")
+        self.assertIn("event=mount_flags_restored", mount.log())
+
+    def test_it_is_refused_where_the_flag_cannot_be_restored(self):
+        mount = self.mount_with_programs()
+        prefix = self.in_namespace_without_nosuid(mount)
+        self.assertEqual(self.user_of(mount.path + "/id", *prefix), "Permission denied")
+        self.assertEqual(self.user_of(mount.path + "/plain", *prefix), "65534")
+        self.assertEqual(self.user_of(mount.path + "/id"), "65534")
+        self.assertEqual(os.stat(mount.path + "/id").st_mode & 0o7777, 0o4755)
+
+    def test_a_program_does_not_get_the_bit_after_its_open(self):
+        mount = self.mount_with_programs()
+        path = shutil.copy(shutil.which("cat"), mount.path)
+        running = self.spawn(*self.in_namespace_without_nosuid(mount), path, stdin=subprocess.PIPE)
+        self.addCleanup(running.stdin.close)
+        wait_for("the program", lambda: os.readlink(f"/proc/{running.pid}/exe") == path)
+        os.chmod(path, 0o4711)
+        self.assertEqual(os.stat(path).st_mode & 0o7777, 0o711)
 
 
 class Trouble(MountTest):

@@ -50,6 +50,7 @@ class OpenFiles {
     bool changed_elsewhere = false;
     bool has_appended = false;
     bool keeping = false;
+    bool hides_set_id = false;
     bool has_pages = false;  // the kernel may have cached some since the last append
     TaskGroup group;
   };

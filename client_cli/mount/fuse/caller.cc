@@ -50,13 +50,20 @@ bool exits_by_signal(pid_t thread) {
   return (field(kFlags) & kExiting) != 0 && (field(kExitCode) & kSignalBits) != 0;
 }
 
+bool is_hidden(pid_t thread) {
+  static const bool ids_match = has_own_proc();
+  return thread <= 0 || !ids_match || ::access(fmt::format("/proc/{}/status", thread).c_str(), R_OK) != 0;
+}
+
 }  // namespace
 
 CallerState state_of_caller(pid_t thread) {
-  static const bool ids_match = has_own_proc();
-  if (thread <= 0 || !ids_match || ::access(fmt::format("/proc/{}/status", thread).c_str(), R_OK) != 0)
-    return CallerState::hidden;
+  if (is_hidden(thread)) return CallerState::hidden;
   return has_fatal_signal(thread) || exits_by_signal(thread) ? CallerState::dying : CallerState::waiting;
+}
+
+MountTable mounts_of_caller(pid_t thread) {
+  return is_hidden(thread) ? MountTable() : read_mount_table(fmt::format("/proc/{}/mountinfo", thread));
 }
 
 bool may_have_hidden_callers() {

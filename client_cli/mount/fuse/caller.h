@@ -5,6 +5,8 @@
 
 #include <cstdint>
 
+#include "base/disk/mount_table.h"
+
 namespace gfs::mount::fuse {
 
 enum class CallerState : std::uint8_t {
@@ -14,6 +16,8 @@ enum class CallerState : std::uint8_t {
 };
 
 CallerState state_of_caller(pid_t thread);
+// The mounts below its root directory. Empty if the thread is hidden.
+MountTable mounts_of_caller(pid_t thread);
 // False if this process is in the PID namespace of the host.
 bool may_have_hidden_callers();
 

@@ -208,10 +208,13 @@ void reply_opened(fuse_req_t req, const fuse_file_info& file) {
 }
 
 void on_open(fuse_req_t req, fuse_ino_t node, fuse_file_info* file) {
-  answer({req, "open", node}, volume_of(req).open(node, opens_for_writing(file->flags), fuse_req_ctx(req)->pid),
-         [flags = file->flags](fuse_req_t done, const Opened& opened) {
-           reply_opened(done, file_of(done, opened, flags));
-         });
+  constexpr int kForExecution = 040;  // the kernel's __FMODE_EXEC, which no program can set
+  Task<Opened> opening = (file->flags & kForExecution) != 0
+                             ? target_of(req).privileges.open_program(node, thread_of(req))
+                             : volume_of(req).open(node, opens_for_writing(file->flags), thread_of(req));
+  answer({req, "open", node}, std::move(opening), [flags = file->flags](fuse_req_t done, const Opened& opened) {
+    reply_opened(done, file_of(done, opened, flags));
+  });
 }
 
 void on_create(fuse_req_t req, fuse_ino_t directory, const char* name, mode_t mode, fuse_file_info* file) {

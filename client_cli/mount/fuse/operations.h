@@ -5,6 +5,7 @@
 
 #include "client_cli/mount/fuse/libfuse.h"
 #include "client_cli/mount/fuse/pending_requests.h"
+#include "client_cli/mount/fuse/privilege_guard.h"
 #include "client_cli/mount/volume.h"
 
 namespace gfs::mount::fuse {
@@ -15,6 +16,7 @@ inline constexpr unsigned kTransferMax = 1U << 20;
 // The user data of the libfuse session.
 struct Target {
   Volume& volume;
+  PrivilegeGuard privileges;
   PendingRequests requests;
   std::set<HandleId> direct = {};   // the handles that bypass the page cache
   std::set<HandleId> syncing = {};  // those that were opened with O_SYNC or O_DSYNC

@@ -134,6 +134,13 @@ Result<Words> sort_words(const std::vector<std::string>& words) {
 
 }  // namespace
 
+std::optional<bool> Options::allows(std::string_view flag) const {
+  for (const std::string& given : kernel_flags | std::views::reverse) {
+    if (given == flag || given == fmt::format("no{}", flag)) return given == flag;
+  }
+  return std::nullopt;
+}
+
 Result<Options> parse_options(const std::vector<std::string>& words) {
   const Result<Words> sorted = sort_words(words);
   if (!sorted) return fail(sorted.error());

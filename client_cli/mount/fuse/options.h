@@ -31,6 +31,9 @@ struct Options {
   bool metered = false;
   bool needs_master = true;               // false: the mount may be part of a boot
   std::vector<std::string> kernel_flags;  // such as noexec, in their order
+
+  // Whether `flag`, such as "suid", or its opposite with "no" comes last. Nothing if neither was given.
+  std::optional<bool> allows(std::string_view flag) const;
 };
 
 // `words` begins with the name of the program. invalid_argument.

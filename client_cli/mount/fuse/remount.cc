@@ -15,22 +15,23 @@ namespace gfs::mount::fuse {
 namespace {
 
 struct Restriction {
-  std::string_view lifted_by, imposed_by;
+  std::string_view lifted_by;
   unsigned long in_status, in_call;
+  bool is_guarded;  // the mount's process may impose it again
 };
 
-constexpr auto kRestrictions = std::to_array<Restriction>({{"suid", "nosuid", ST_NOSUID, MS_NOSUID},
-                                                           {"dev", "nodev", ST_NODEV, MS_NODEV},
-                                                           {"exec", "noexec", ST_NOEXEC, MS_NOEXEC}});
+constexpr auto kRestrictions = std::to_array<Restriction>(
+    {{"suid", ST_NOSUID, MS_NOSUID, true}, {"dev", ST_NODEV, MS_NODEV, true}, {"exec", ST_NOEXEC, MS_NOEXEC, false}});
 
-unsigned long restrictions_after(const Options& options, unsigned long status) {
+Result<unsigned long> restrictions_after(const Options& options, unsigned long status) {
   unsigned long flags = 0;
   for (const Restriction& one : kRestrictions) {
-    bool is_imposed = (status & one.in_status) != 0;
-    for (const std::string& flag : options.kernel_flags) {
-      if (flag == one.lifted_by || flag == one.imposed_by) is_imposed = flag == one.imposed_by;
+    const bool was_allowed = (status & one.in_status) == 0;
+    if (!options.allows(one.lifted_by).value_or(was_allowed)) {
+      flags |= one.in_call;
+    } else if (one.is_guarded && !was_allowed) {
+      return fail(Code::not_allowed, "a remount cannot remove no{}; unmount and mount it again", one.lifted_by);
     }
-    if (is_imposed) flags |= one.in_call;
   }
   return flags;
 }
@@ -48,7 +49,9 @@ Result<> remount(const Options& options) {
   // MS_BIND changes only the flags of this mount point, so the file system's own flag still tells how its process started.
   if (!options.read_only && (mounted->options + ",").starts_with("ro,"))
     return fail(Code::read_only, "the whole file system is read-only, not only this mount point; mount it again");
-  const unsigned long flags = restrictions_after(options, status.f_flag) | (options.read_only ? MS_RDONLY : 0);
+  const Result<unsigned long> restrictions = restrictions_after(options, status.f_flag);
+  if (!restrictions) return fail(restrictions.error());
+  const unsigned long flags = *restrictions | (options.read_only ? MS_RDONLY : 0);
   if (::mount(nullptr, path.c_str(), nullptr, MS_REMOUNT | MS_BIND | flags, nullptr) == 0) return {};
   if (errno == EBUSY) return fail(Code::conflict, "a file on this mount is open for writing");
   return fail(Code::not_allowed, "{}", errno == EPERM ? "only root can remount" : std::strerror(errno));

@@ -31,7 +31,7 @@ Session::Session(EventLoop& loop, Volume& volume, Notifier& notifier, Options op
     : loop_(loop),
       notifier_(notifier),
       options_(std::move(options)),
-      target_{volume, {loop, volume, options_.timeout}},
+      target_{volume, {loop, volume, options_}, {loop, volume, options_.timeout}},
       counters_(volume.counters()) {}
 
 Session::~Session() {
@@ -60,6 +60,7 @@ Result<> Session::mount() {
   if (!serve_one() || fuse_session_exited(session_) != 0)
     return fail(Code::unavailable, "the kernel did not initialize the mount");
   raise_readahead(device_);
+  target_.privileges.start(device_);
   const int descriptor = fuse_session_fd(session_);
   ::fcntl(descriptor, F_SETFL, ::fcntl(descriptor, F_GETFL) | O_NONBLOCK);
   watch_ = loop_.watch(descriptor, false, [this] { on_readable(); });
