@@ -30,6 +30,8 @@ struct Settings {
   bool read_only = false;
   std::size_t nodes_max = 100'000;      // above this, the kernel is asked to forget the oldest
   std::uint64_t unsent_max = 32 << 20;  // bytes; above this, writers wait
+  // Whether a caller lacks the right to keep the set-group-ID bit on a file of this group. Empty: all callers have it.
+  std::function<bool(ThreadId, std::uint32_t group)> is_outside_group = {};
 };
 
 class Volume {

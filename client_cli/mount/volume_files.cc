@@ -105,11 +105,26 @@ void Volume::Parts::expect_retry(const DirectoryEntry& name, NodeId node) {
   }
 }
 
+bool Volume::Parts::loses_set_group_id(const Status& status, ThreadId thread) const {
+  return (status.mode & (S_IFMT | S_ISGID | S_IXGRP)) == (S_IFREG | S_ISGID) && settings.is_outside_group &&
+         settings.is_outside_group(thread, status.gid);
+}
+
+// Before a write, the kernel sends the mode without set-user-ID, or an empty change if that bit is not set. Any user can
+// send an empty change with chown(-1, -1), so it counts only for a file that is open for writing.
+void Volume::Parts::drop_set_group_id(const Node& node, StatusChange& change, ThreadId thread) const {
+  const bool precedes_write = !change.atime && !change.mtime && has_writer(files.find(node.record.inode));
+  if (!change.mode && !change.size && !change.uid && !change.gid && !precedes_write) return;
+  const Status status = status_of(node);
+  if (loses_set_group_id(status, thread)) change.mode = change.mode.value_or(status.mode & ALLPERMS) & ~S_ISGID;
+}
+
 Task<Status> Volume::change(NodeId node, StatusChange change, ThreadId thread) {
   Parts& parts = *parts_;
   co_await parts.check_writable();
   Node* found = co_await parts.node(node);
   if (found->record.read_only) co_await fail(Code::read_only, "snapshots are read-only");
+  parts.drop_set_group_id(*found, change, thread);
   if (!change.size && !parts.files.find(found->record.inode)) {
     AttributeChange attributes;
     attributes.add(change, parts.connection.time_ns());
@@ -302,7 +317,7 @@ Task<> Volume::Parts::write(OpenFiles::Handle* open, std::uint64_t offset, std::
   connection.counters.bytes_written += bytes.size();
   OpenFiles::Shared& shared = *open->shared;
   File& file = shared.file;
-  if (mode.direct && mode.drops_privileges) drop_privileges(shared);
+  if (mode.direct && mode.drops_privileges) drop_privileges(shared, mode.thread);
   shared.last_write = ++services.writes;
   shared.has_appended = shared.has_appended || mode.appends;
   co_await kernel.prepare_change(shared.node.id);
@@ -327,9 +342,10 @@ Task<> Volume::Parts::write(OpenFiles::Handle* open, std::uint64_t offset, std::
   co_await open->check();
 }
 
-void Volume::Parts::drop_privileges(OpenFiles::Shared& shared) {
-  const std::uint32_t mode = status_of(shared.node).mode;
-  const std::uint32_t dropped = set_id_bits(mode);
+void Volume::Parts::drop_privileges(OpenFiles::Shared& shared, ThreadId thread) {
+  const Status status = status_of(shared.node);
+  const std::uint32_t mode = status.mode;
+  const std::uint32_t dropped = set_id_bits(mode) | (loses_set_group_id(status, thread) ? S_ISGID : 0);
   if (dropped == 0) return;
   shared.file.change({.mode = mode & ~dropped});
   kernel.invalidate_attributes(shared.node.id);

@@ -35,7 +35,10 @@ struct Volume::Parts final : Session::Observer {
   // Makes the file at least this long.
   Task<> extend(const OpenFiles::Handle* open, std::uint64_t size);
   Result<> check_writable() const;
-  void drop_privileges(OpenFiles::Shared& shared);
+  void drop_privileges(OpenFiles::Shared& shared, ThreadId thread);
+  // Linux clears a set-group-ID bit without group-execute if a user outside the group changes the file. FUSE does not.
+  bool loses_set_group_id(const Status& status, ThreadId thread) const;
+  void drop_set_group_id(const Node& node, StatusChange& change, ThreadId thread) const;
   // Applies a step that gives a name, and counts a lookup.
   Task<Entry> add_name(MountStep step);
   // Commits a file that is about to be linked or renamed, and returns the flags for that step.

@@ -131,6 +131,23 @@ class OneMount(MountTest):
         os.truncate(self.a / "f", 2)
         self.assertGreater((self.a / "f").stat().st_mtime, 3)
 
+    @unittest.skipUnless(os.geteuid() == 0, "it needs another user")
+    def test_a_writer_outside_the_group_clears_set_group_id(self):
+        def run(command, groups):
+            subprocess.run(["sh", "-c", command], cwd=self.a, user=65534, group=65534, extra_groups=groups, check=True)
+
+        path = self.a / "f"
+        path.touch()
+        os.chown(path, 0, 4242)
+        for command in ("echo 1<>f", "echo >>f", "truncate -s 1 f", "fallocate -l 9 f"):
+            for before, groups, after in ((0o6666, [], 0o666), (0o2666, [], 0o666), (0o6666, [7, 4242], 0o2666)):
+                path.chmod(before)
+                run(command, groups)
+                self.assertEqual(path.stat().st_mode & 0o7777, after, (command, oct(before), groups))
+        run("touch f", [])
+        path.write_text("by root")
+        self.assertEqual(path.stat().st_mode & 0o7777, 0o2666)
+
     def test_a_sync_does_not_change_the_times(self):
         file = self.open(self.a / "f")
         for _ in range(2):

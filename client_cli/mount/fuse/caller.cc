@@ -1,13 +1,16 @@
 #include "client_cli/mount/fuse/caller.h"
 
 #include <fmt/format.h>
+#include <linux/capability.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
+#include <ranges>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -60,6 +63,22 @@ bool is_hidden(pid_t thread) {
 CallerState state_of_caller(pid_t thread) {
   if (is_hidden(thread)) return CallerState::hidden;
   return has_fatal_signal(thread) || exits_by_signal(thread) ? CallerState::dying : CallerState::waiting;
+}
+
+bool is_outside_group(pid_t thread, gid_t group) {
+  if (is_hidden(thread)) return false;
+  std::ifstream status(fmt::format("/proc/{}/status", thread));
+  for (std::string line; std::getline(status, line);) {
+    const std::string value = line.substr(line.find(':') + 1);
+    // The last of the four ids is the one for file access.
+    if (line.starts_with("Gid:") && value.ends_with(fmt::format("\t{}", group))) return false;
+    if (line.starts_with("Groups:")) {
+      std::istringstream groups(value);
+      if (std::ranges::count(std::views::istream<gid_t>(groups), group) > 0) return false;
+    }
+    if (line.starts_with("CapEff:")) return (std::strtoull(value.c_str(), nullptr, 16) >> CAP_FSETID & 1) == 0;
+  }
+  return false;
 }
 
 MountTable mounts_of_caller(pid_t thread) {

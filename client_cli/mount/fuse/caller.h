@@ -16,6 +16,8 @@ enum class CallerState : std::uint8_t {
 };
 
 CallerState state_of_caller(pid_t thread);
+// Whether the thread is neither a member of the group nor has CAP_FSETID. False if it is hidden.
+bool is_outside_group(pid_t thread, gid_t group);
 // The mounts below its root directory. Empty if the thread is hidden.
 MountTable mounts_of_caller(pid_t thread);
 // False if this process is in the PID namespace of the host.

@@ -23,6 +23,7 @@
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/embedded/shared_cluster.h"
 #include "client_cli/mount/fuse/background.h"
+#include "client_cli/mount/fuse/caller.h"
 #include "client_cli/mount/fuse/mountpoint.h"
 #include "client_cli/mount/fuse/remount.h"
 #include "client_cli/mount/fuse/session.h"
@@ -189,7 +190,8 @@ int start_mount(Options options) {
   Settings settings{.path = options.path,
                     .host = own_host_name(),
                     .mountpoint = options.mountpoint,
-                    .owner = {.uid = ::getuid(), .gid = ::getgid()}};
+                    .owner = {.uid = ::getuid(), .gid = ::getgid()},
+                    .is_outside_group = is_outside_group};
   const Result<> chosen = options.local.empty() ? choose_cluster(options, settings.client) : resolve_local(options);
   if (!chosen) return refuse_mount(options, chosen.error());
   settings.read_only = options.read_only;
