@@ -282,6 +282,16 @@ Task<bus::MountLook::Space> Volume::space() {
   co_return parts_->space;
 }
 
+Task<> Volume::check_room(HandleId handle, std::uint64_t offset, std::uint64_t length) {
+  OpenFiles::Shared& shared = *(co_await parts_->files.handle(handle))->shared;
+  const std::uint64_t begin = std::max(offset, shared.file.size()), end = offset + length;
+  if (end <= begin) co_return;
+  const bus::MountLook::Space space = (co_await parts_->look(&shared.node, bus::MountLook::kSpace)).space;
+  const bool is_known = !space.partial && space.total > 0;  // the total is 0 while the chunkservers are down
+  if (is_known && end - begin > space.free)
+    co_await fail(Code::no_space, "{} bytes cannot be allocated, because only {} are free", end - begin, space.free);
+}
+
 Task<std::string> Volume::read_link(NodeId node) {
   co_return (co_await parts_->look(co_await parts_->node(node), bus::MountLook::kTarget)).target;
 }

@@ -64,6 +64,8 @@ class Volume {
   // For the root, this and space() give an old answer rather than wait for the cluster.
   Task<Status> status(NodeId node, ThreadId thread = 0);
   Task<bus::MountLook::Space> space();
+  // Fails with no_space if the part of a range that lies beyond the end of the file exceeds the free space.
+  Task<> check_room(HandleId handle, std::uint64_t offset, std::uint64_t length);
   Task<Status> change(NodeId node, StatusChange change, ThreadId thread = 0);
   Task<std::string> read_link(NodeId node);
   Task<Entry> make(NodeId directory, std::string name, NewInode inode);

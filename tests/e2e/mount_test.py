@@ -435,6 +435,17 @@ class SeveralClients(MountTest):
 
 
 class Limits(MountTest):
+    def test_fallocate_beyond_the_free_space_fails(self):
+        file, space = self.open(self.a / "f"), os.statvfs(self.a)
+        too_much = 2 * space.f_blocks * space.f_frsize
+        self.assert_fails(errno.ENOSPC, os.posix_fallocate, file, 0, too_much)
+        cluster.cli("setpolicy", self.remote, "--quota-bytes", "1MiB")
+        self.assert_fails(errno.ENOSPC, os.posix_fallocate, file, 0, 2 * MIB)
+        self.assertEqual(os.fstat(file).st_size, 0)
+        os.unlink(self.a / "f")
+        os.posix_fallocate(file, 0, 1000)
+        self.assertEqual(os.fstat(file).st_size, 1000)
+
     def test_a_limited_key_mounts_only_its_directory(self):
         key = cluster.new_key("client", "limited", "--path", self.remote)
         mount = self.new_mount(key=key)
