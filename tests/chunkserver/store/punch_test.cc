@@ -94,8 +94,11 @@ TEST_F(Punches, WrittenZerosAreNoHole) {
 TEST_F(Punches, BytesThatTheFileHasLostAreNoHole) {
   begin(1);
   ASSERT_TRUE(put(punch_of(0, kBlock)));
-  const std::shared_ptr<File> file = world.run(life->disk->open(data_path(kChunk), Disk::Mode::write)).value();
-  ASSERT_TRUE(world.run(file->punch(2 * kBlock, kBlock)));
+  const auto lose_block = [](Disk* disk) -> Task<> {
+    const std::shared_ptr<File> file = co_await disk->open(data_path(kChunk), Disk::Mode::write);
+    co_await file->punch(2 * kBlock, kBlock);
+  };
+  ASSERT_TRUE(world.run(lose_block(life->disk.get())));
   EXPECT_EQ(map(), ".xxxxxxxx");
 }
 
