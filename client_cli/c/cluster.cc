@@ -1,8 +1,12 @@
-// Cursors, consumer groups, snapshots, policies, chunk locations and the status of the cluster.
+// Cursors, consumer groups, snapshots, policies, chunk locations, splits and the status of the cluster.
 #include <deque>
+#include <map>
 
+#include "base/map_lookup.h"
+#include "bus/host_address.h"
 #include "client_cli/c/calls.h"
 #include "client_cli/client/events/selection.h"
+#include "client_cli/client/splits/split_planner.h"
 
 using namespace gfs;  // the functions of the library have no namespace
 using c::Arguments;
@@ -10,6 +14,8 @@ using c::Returned;
 using client::Filesystem;
 
 static_assert(GFS_INHERIT == bus::Policy::kInherit && GFS_UNCHANGED == bus::Policy::kKeep);
+static_assert(GFS_SPLIT_LINES == static_cast<int>(client::SplitUnit::lines) &&
+              GFS_SPLIT_RECORDS == static_cast<int>(client::SplitUnit::records));
 
 namespace {
 
@@ -20,6 +26,7 @@ class Listing {
   void add(const T& one) { owned_->structs.push_back(one); }
   const char* keep(std::string text) { return owned_->texts.emplace_back(std::move(text)).c_str(); }
   const gfs_replica* keep(std::vector<gfs_replica> all) { return owned_->replicas.emplace_back(std::move(all)).data(); }
+  const gfs_machine* keep(std::vector<gfs_machine> all) { return owned_->machines.emplace_back(std::move(all)).data(); }
 
   Returned as_list() const {
     return {.value = std::ssize(owned_->structs), .structs = {owned_, owned_->structs.data()}};
@@ -31,6 +38,7 @@ class Listing {
     std::vector<T> structs;
     std::deque<std::string> texts;
     std::deque<std::vector<gfs_replica>> replicas;
+    std::deque<std::vector<gfs_machine>> machines;
   };
   const std::shared_ptr<Owned> owned_ = std::make_shared<Owned>();
 };
@@ -180,6 +188,46 @@ Task<Returned> chunks(Filesystem& filesystem, Arguments given) {
   co_return out.as_list();
 }
 
+// A key that is limited to a directory may not list the servers.
+Task<std::map<ServerId, std::string>> server_names(Filesystem& filesystem) {
+  std::map<ServerId, std::string> names;
+  Result<std::vector<bus::ServerInfo>> all = co_await filesystem.servers().outcome();
+  if (!all && all.error().code == Code::not_allowed) co_return names;
+  if (!all) co_await fail(std::move(all));
+  for (const bus::ServerInfo& one : *all) names[one.server] = one.name;
+  co_return names;
+}
+
+std::string shown_host(const bus::Address& address) {
+  const std::string_view host = bus::host_of(address);
+  if (host.empty()) return "localhost";
+  return std::string(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
+}
+
+Task<Returned> splits(Filesystem& filesystem, Arguments given) {
+  gfs_split_options options{};
+  if (!given.bytes.empty()) options = co_await given.from<gfs_split_options>("the options");
+  if (options.unit > GFS_SPLIT_RECORDS) co_await fail(Code::invalid_argument, "{} is no gfs_unit", options.unit);
+  const client::SplitOptions how{static_cast<client::SplitUnit>(options.unit), options.max_length, options.offset};
+  const std::vector<client::PlannedSplit> all = co_await client::plan_splits(filesystem, co_await given.path(), how);
+  const std::map<ServerId, std::string> names = co_await server_names(filesystem);
+  Listing<gfs_split> out;
+  std::map<ServerId, gfs_machine> known;
+  for (const client::PlannedSplit& planned : all) {
+    std::vector<gfs_machine> machines;
+    for (const bus::Member& one : planned.members) {
+      if (!known.contains(one.server))
+        known[one.server] = {out.keep(find_or(names, one.server)), out.keep(shown_host(one.control)),
+                             out.keep(one.rack)};
+      if (one.up) machines.push_back(known[one.server]);
+    }
+    const std::size_t count = machines.size();
+    out.add({out.keep(planned.split.token()), out.keep(planned.split.file.path), planned.offset, planned.length,
+             out.keep(std::move(machines)), count});
+  }
+  co_return out.as_list();
+}
+
 Task<Returned> status(Filesystem& filesystem, Arguments) {
   const bus::ClusterStatus::Reply now = co_await filesystem.status();
   Listing<gfs_cluster> out;
@@ -202,9 +250,10 @@ Task<Returned> status(Filesystem& filesystem, Arguments) {
 }
 
 template <class T>
-std::int64_t get_list(gfs_function what, gfs_client* client, const char* path, const T** list) {
+std::int64_t get_list(gfs_function what, gfs_client* client, const char* path, const T** list,
+                      const void* from = nullptr) {
   const void* structs = nullptr;
-  const std::int64_t count = c::run_for_structs({.on = client, .path = path, .what = what}, &structs);
+  const std::int64_t count = c::run_for_structs({.on = client, .path = path, .from = from, .what = what}, &structs);
   if (list != nullptr) *list = static_cast<const T*>(structs);
   return count;
 }
@@ -245,6 +294,8 @@ c::Call c::call_of_cluster(const gfs_call& call) {
       return call_with(chunks, call);
     case GFS_CALL_STATUS:
       return call_with(status, call);
+    case GFS_CALL_SPLITS:
+      return call_with(splits, call, sizeof(gfs_split_options));
     default:
       return {};
   }
@@ -292,6 +343,11 @@ int gfs_set_policy(gfs_client* client, const char* path, const gfs_policy* chang
 
 std::int64_t gfs_chunks(gfs_client* client, const char* path, const gfs_chunk** chunks) {
   return get_list(GFS_CALL_CHUNKS, client, path, chunks);
+}
+
+std::int64_t gfs_splits(gfs_client* client, const char* path, const gfs_split_options* options,
+                        const gfs_split** splits) {
+  return get_list(GFS_CALL_SPLITS, client, path, splits, options);
 }
 
 int gfs_status(gfs_client* client, gfs_cluster* cluster) {

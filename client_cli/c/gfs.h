@@ -490,6 +490,48 @@ typedef struct gfs_cluster {
 /* Reports the health and the free space of the cluster. The strings are memory of the library. */
 GFS_API int gfs_status(gfs_client* client, gfs_cluster* cluster);
 
+/* ---- Splits, for parallel jobs. One process divides files into splits, and any processes read them. Together the
+ * splits give each byte, line or record that the files had at that time exactly once, also while the files grow. */
+typedef enum gfs_unit { GFS_SPLIT_BYTES = 0, GFS_SPLIT_LINES = 1, GFS_SPLIT_RECORDS = 2 } gfs_unit;
+
+typedef struct gfs_split_options {
+  uint64_t unit;        /* gfs_unit */
+  uint64_t max_length;  /* of a split. 0: a chunk, which no split exceeds */
+  uint64_t offset;      /* of a file: divide only what follows an earlier split, whose offset + length this is */
+  uint64_t reserved[4]; /* must be 0 */
+} gfs_split_options;
+
+typedef struct gfs_machine {
+  const char* name; /* of its chunkserver, such as "pi1". It is "" if the client's key may not list the servers */
+  const char* host; /* of the chunkserver's address, such as "10.0.0.2". In a local cluster, it is "localhost" */
+  const char* rack;
+  uint64_t reserved[4];
+} gfs_machine;
+
+typedef struct gfs_split {
+  const char* token; /* for gfs_read_split(). It is ASCII text that can be stored or sent, and grants no access */
+  const char* path;
+  /* The split has the bytes, lines or records whose last byte is in this range. The offsets of records are those of
+   * gfs_follow(). The others leave out the gaps, as a mount does. */
+  uint64_t offset, length;
+  const gfs_machine* machines; /* those that store the range and are up. A hole has none */
+  size_t machines_count;
+  uint64_t reserved[4];
+} gfs_split;
+/* Divides a file, or all files below a directory. There it leaves out symbolic links, special files, and names that
+ * begin with "." or "_". An empty file has no splits. `options` may be NULL. It fails with GFS_UNAVAILABLE if a file is
+ * being rewritten, and with GFS_TOO_LARGE above a million splits. */
+GFS_API int64_t gfs_splits(gfs_client* client, const char* path, const gfs_split_options* options,
+                           const gfs_split** splits);
+/* Opens a stream of one split, which ends with GFS_END and reports outages. Each GFS_RECORD is a record, a block of whole
+ * lines, or a block of bytes. GFS_UNFRAMED reports bytes that are no records, or the unfinished last line of a file that
+ * may still grow. A replica on this machine is preferred.
+ *
+ * The file may grow or be renamed. If it was replaced, removed, overwritten or truncated, this function or gfs_next()
+ * fails with GFS_CONFLICT before it delivers a changed byte. If retention has deleted the split, the error is
+ * GFS_NOT_KEPT. A line of more than 16 MiB can fail with GFS_TOO_LARGE. */
+GFS_API gfs_stream* gfs_read_split(gfs_client* client, const char* token);
+
 /* ---- Asynchronous calls. Use them in event loops, and in languages that share threads between calls, where
  * gfs_last_error() could return another call's error. Any number of calls may be in progress. Each GFS_CALL_ value
  * behaves like the function of the same name. */
@@ -550,7 +592,9 @@ typedef enum gfs_function {
   GFS_CALL_GET_POLICY = 108,      /* path -> gfs_policy_info */
   GFS_CALL_SET_POLICY = 109,      /* path, from */
   GFS_CALL_CHUNKS = 110,          /* path -> `value` gfs_chunk */
-  GFS_CALL_STATUS = 111           /* -> gfs_cluster */
+  GFS_CALL_STATUS = 111,          /* -> gfs_cluster */
+  GFS_CALL_SPLITS = 112,          /* path, from -> `value` gfs_split */
+  GFS_CALL_READ_SPLIT = 113       /* path (the token) */
 } gfs_function;
 
 /* The arguments of a call. The library copies all strings and data. */

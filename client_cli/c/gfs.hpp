@@ -140,6 +140,14 @@ struct Chunk {
   std::uint64_t offset, length, handle, version;
   std::vector<Replica> replicas;
 };
+struct Machine {
+  std::string name, host, rack;
+};
+struct Split {
+  std::string token, path;
+  std::uint64_t offset, length;
+  std::vector<Machine> machines;
+};
 struct Cluster {
   std::string id, health, codes;
   std::uint64_t capacity, used, free, files, directories, chunk_size;
@@ -482,6 +490,21 @@ class Client {
           return chunk;
         });
   }
+  // Divides a file, or the files below a directory, for a parallel job. gfs_split_options describes the arguments.
+  std::vector<Split> splits(const std::string& path, gfs_unit unit, std::uint64_t max_length = 0,
+                            std::uint64_t offset = 0) {
+    const gfs_split_options options{static_cast<std::uint64_t>(unit), max_length, offset, {}};
+    return detail::list_of<gfs_split>(
+        [&](auto to) { return gfs_splits(get(), path.c_str(), &options, to); },
+        [](const gfs_split& one) {
+          Split split{one.token, one.path, one.offset, one.length, {}};
+          for (const gfs_machine* at = one.machines; at != one.machines + one.machines_count; ++at)
+            split.machines.push_back({at->name, at->host, at->rack});
+          return split;
+        });
+  }
+  // Reads the split that has this token. A message whose `what` is GFS_UNFRAMED reports skipped bytes, and has no data.
+  Stream read_split(const std::string& token) { return Stream(gfs_read_split(get(), token.c_str())); }
   // Reports the health and the free space of the cluster.
   Cluster status() {
     gfs_cluster now{};

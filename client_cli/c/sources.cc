@@ -1,4 +1,4 @@
-// The sources of stream messages: the records of a file, a queue, and events.
+// The sources of stream messages: the records of a file, a split, a queue, and events.
 #include <atomic>
 #include <map>
 
@@ -9,6 +9,7 @@
 #include "client_cli/client/events/event_json.h"
 #include "client_cli/client/follow.h"
 #include "client_cli/client/job_feed.h"
+#include "client_cli/client/splits/split_reader.h"
 
 namespace gfs::c {
 
@@ -112,6 +113,24 @@ class FollowSource final : public RecordSource {
   const StreamRequest request_;
   client::RecordFollower follower_;
   bool missing_ = false;
+};
+
+class SplitSource final : public RecordSource {
+ public:
+  SplitSource(client::Filesystem& filesystem, StreamRequest request)
+      : reader_(filesystem, std::move(request.split), std::move(request.group.on_unframed)) {}
+
+  Task<> begin() override { return reader_.open(); }
+  Task<Message> next() override {
+    const std::optional<client::Record> record = co_await reader_.next();
+    co_return record ? of_record(*record) : end_of_stream();
+  }
+  Task<> again(std::uint64_t, std::optional<Duration>) override {
+    co_await fail(Code::invalid_argument, "the stream of a split gives each record once: read the split again");
+  }
+
+ private:
+  client::SplitReader reader_;
 };
 
 class QueueSource final : public Source {
@@ -337,6 +356,7 @@ std::unique_ptr<Source> make_source(client::Filesystem& filesystem, StreamReques
   if (request.kind == StreamRequest::Kind::watch) return std::make_unique<EventSource>(filesystem, std::move(request));
   if (request.kind == StreamRequest::Kind::consume)
     return std::make_unique<QueueSource>(filesystem, std::move(request));
+  if (request.kind == StreamRequest::Kind::split) return std::make_unique<SplitSource>(filesystem, std::move(request));
   if (request.to_end) return std::make_unique<ExistingRecords>(filesystem, std::move(request));
   return std::make_unique<FollowSource>(filesystem, std::move(request));
 }

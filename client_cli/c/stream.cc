@@ -1,4 +1,4 @@
-// gfs_follow(), gfs_consume() and gfs_watch(), and the functions that receive their messages.
+// gfs_follow(), gfs_consume(), gfs_watch() and gfs_read_split(), and the functions that receive their messages.
 #include "client_cli/c/stream.h"
 
 #include <unistd.h>
@@ -161,6 +161,10 @@ gfs_stream* gfs_watch_with(gfs_client* client, const char* path, const char* cur
   return open({.on = client, .path = path, .other = cursor, .from = options, .what = GFS_CALL_WATCH_WITH});
 }
 
+gfs_stream* gfs_read_split(gfs_client* client, const char* token) {
+  return open({.on = client, .path = token, .what = GFS_CALL_READ_SPLIT});
+}
+
 int gfs_next(gfs_stream* stream, gfs_message* message, int wait_ms) {
   return c::guarded([&]() -> int {
     thread_local c::Message last;
@@ -235,7 +239,8 @@ Task<c::Returned> run_given(Filesystem& filesystem, gfs_call given) {
 }  // namespace
 
 c::Call c::call_of_stream(const gfs_call& given) {
-  if (given.what < GFS_CALL_FOLLOW || given.what > GFS_CALL_AGAIN_AFTER) return {};
+  if (given.what != GFS_CALL_READ_SPLIT && (given.what < GFS_CALL_FOLLOW || given.what > GFS_CALL_AGAIN_AFTER))
+    return {};
   if (given.what == GFS_CALL_AGAIN_AFTER || (given.what >= GFS_CALL_DONE && given.what <= GFS_CALL_CLOSE))
     return {static_cast<gfs_stream*>(given.on)->core,
             [given](Filesystem& filesystem) { return run_given(filesystem, given); }};

@@ -18,6 +18,7 @@
 #include "client_cli/c/core.h"
 #include "client_cli/client/group_consumer.h"
 #include "client_cli/client/retry_rules.h"
+#include "client_cli/client/splits/split.h"
 #include "client_cli/client/subscriber.h"
 
 namespace gfs::c {
@@ -61,20 +62,21 @@ class Source {
 
 // What a stream delivers: the arguments and options of the function that opens it, after they have been checked.
 struct StreamRequest {
-  enum class Kind : std::uint8_t { follow, consume, watch };
+  enum class Kind : std::uint8_t { follow, consume, watch, split };
   Kind kind = Kind::follow;
   std::string path;
   std::uint64_t offset = 0;
   client::GroupSettings group;  // its on_unframed is also that of a follower
   client::RetryRules retries;
   client::Subscription subscription;
+  client::Split split;
   bool to_end = false, waits_for_file = false, waits_through_outages = false, reports_unframed = false;
   bool with_content = false;  // the data of a job is the content of its file
 
   // Whether the stream tries again after this error, instead of reporting it.
   bool waits_after(const Error& error) const;
 };
-// `call` is one of the six calls that open a stream.
+// `call` is one of the calls that open a stream.
 Result<StreamRequest> request_of(const gfs_call& call);
 std::unique_ptr<Source> make_source(client::Filesystem& filesystem, StreamRequest request);
 

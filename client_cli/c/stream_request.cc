@@ -102,6 +102,13 @@ Result<> read_options(const void* given, StreamRequest& to) {
   return read_watch(options, to.subscription);
 }
 
+Result<StreamRequest> request_of_split(const char* token) {
+  if (token == nullptr) return fail(Code::invalid_argument, "token is missing");
+  Result<client::Split> split = client::Split::parse(token);
+  if (!split) return fail(std::move(split));
+  return StreamRequest{.kind = Kind::split, .split = *std::move(split), .reports_unframed = true};
+}
+
 }  // namespace
 
 bool StreamRequest::waits_after(const Error& error) const {
@@ -110,6 +117,7 @@ bool StreamRequest::waits_after(const Error& error) const {
 }
 
 Result<StreamRequest> request_of(const gfs_call& call) {
+  if (call.what == GFS_CALL_READ_SPLIT) return request_of_split(call.path);
   const bool has_options = call.what >= GFS_CALL_FOLLOW_WITH;
   StreamRequest request;
   request.kind = static_cast<Kind>(call.what - (has_options ? GFS_CALL_FOLLOW_WITH : GFS_CALL_FOLLOW));

@@ -176,6 +176,19 @@ export class Client implements AsyncDisposable {
   /** Subscribes to the events at or below `path`. */
   watch(path?: string, options?: WatchOptions): Subscription<Event>;
 
+  /**
+   * Divides a file, or the files below a directory, for a parallel job. Together the splits give each byte, line or
+   * record that the files have now exactly once, also while the files grow. In a directory, symbolic links, special
+   * files, and names that begin with "." or "_" are left out.
+   */
+  splits(path: string, unit: "bytes" | "lines" | "records", options?: SplitOptions): Promise<Split[]>;
+  /**
+   * Reads a split in any process. The `data` of each message is a record, a block of whole lines, or a block of bytes.
+   * If the file was replaced, removed, overwritten or truncated, it fails with "conflict" before it delivers a changed
+   * byte. The unfinished last line of a file that may still grow is left out, with a warning.
+   */
+  readSplit(split: Split | string, options?: { signal?: AbortSignal }): Subscription<Record>;
+
   /** A cursor has lapsed if the events after it are no longer retained. */
   cursors(): Promise<{ name: string; position: string; moved: Date; lapsed: boolean }[]>;
   /** Creates or moves a cursor. `position` is "now", "beginning", or the position of the last processed event. */
@@ -352,6 +365,25 @@ export interface Chunk {
   handle: string;
   version: number;
   replicas: { server: string; address: string; state: string; primary: boolean }[];
+}
+
+export interface SplitOptions {
+  /** The longest split. The default is a chunk, which no split exceeds. */
+  maxLength?: number;
+  /** For a file, divides only what follows an earlier split, whose `offset + length` this is. */
+  offset?: number;
+}
+
+/** A plain object, which survives JSON and postMessage(). */
+export interface Split {
+  /** The split as ASCII text, which readSplit() also accepts in other languages. */
+  token: string;
+  path: string;
+  /** The split has the bytes, lines or records whose last byte is in this range. */
+  offset: number;
+  length: number;
+  /** The machines that store the range and are up. A hole has none. */
+  machines: { name: string; host: string; rack: string }[];
 }
 
 export interface Status {

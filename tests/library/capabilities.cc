@@ -236,6 +236,24 @@ void watches_start_anywhere(gfs::Client& gfs) {
   CHECK(grown.path == "/watched/log" && grown.position.find(':') == std::string::npos);
 }
 
+void splits_give_each_record_once(gfs::Client& gfs) {
+  for (const char* record : {"one", "two", "three"}) gfs.append("/divided", record);
+  const std::vector<gfs::Split> splits = gfs.splits("/divided", GFS_SPLIT_RECORDS, 25);
+  CHECK(splits.size() == 3 && splits[2].offset == 50 && splits[2].length == 9 && splits[2].path == "/divided");
+  CHECK(splits[0].machines.size() == 3 && splits[0].machines[0].host == "127.0.0.1");
+  std::string all;
+  for (const gfs::Split& split : splits) {
+    gfs::Stream records = gfs.read_split(split.token);
+    while (const std::optional<gfs::Message> record = records.next()) all += record->data + " ";
+  }
+  CHECK(all == "one two three ");
+  CHECK(gfs_splits(gfs.get(), "/divided", nullptr, nullptr) == 1);
+  FAILS(GFS_INVALID_ARGUMENT, gfs.splits("/divided", static_cast<gfs_unit>(3)));
+  FAILS(GFS_INVALID_ARGUMENT, gfs::Stream(gfs_read_split(gfs.get(), nullptr)));
+  gfs.remove("/divided");
+  FAILS(GFS_CONFLICT, gfs.read_split(splits[0].token));
+}
+
 void cluster_is_described(gfs::Client& gfs) {
   gfs.mkdir("/ruled");
   gfs::PolicyChange change;
@@ -281,5 +299,6 @@ int main(int, char** argv) {
   retries_append_nothing(gfs, argv[1]);
   failed_records_become_dead_letters(gfs);
   watches_start_anywhere(gfs);
+  splits_give_each_record_once(gfs);
   cluster_is_described(gfs);
 }

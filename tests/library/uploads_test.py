@@ -116,11 +116,16 @@ class Uploads(ClusterTest):
         pieces = [os.urandom(7_000_000).hex().encode() for _ in range(9)]
         for piece in pieces:
             self.append("/log", piece)
+        earlier = self.client.splits("/log", "bytes")
         self.cluster.cli("setpolicy", "/log", "--keep", "1MiB")
         wait_for("retention", lambda: json.loads(self.cluster.cli("--json", "stat", "/log").stdout).get("begin"), 120)
         fs, content, kept = GfsFileSystem(self.cluster.address), b"".join(pieces), 4 * len(pieces[0])
         self.assertEqual((fs.size("/log"), fs.cat_file("/log", kept, kept + 9)), (len(content), content[kept:kept + 9]))
         self.assertRaises(gfs.Error, fs.cat_file, "/log", kept - 1, kept + 9)
+        self.assertEqual([one.offset for one in self.client.splits("/log", "bytes")], [kept, 2 * kept])
+        self.assertTrue(b"".join(map(bytes, self.client.read_split(earlier[1]))) == content[kept:2 * kept])
+        self.assertRaisesRegex(gfs.Error, "retention", self.client.read_split, earlier[0])
+        self.assertRaisesRegex(gfs.Error, "retention", self.client.splits, "/log", "bytes", offset=kept - 1)
 
     def test_an_unreachable_log_hides_no_name(self):
         for _ in range(5):

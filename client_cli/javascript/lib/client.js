@@ -6,7 +6,7 @@ import { File, PIECE, howOf } from "./file.js";
 import { Running, call, gfs, lastError } from "./library.js";
 import { decodeName } from "./names.js";
 import { FileReadStream, FileWriteStream } from "./node_streams.js";
-import { attributesOf, flagsOf, itemOf, policyOf, recordOf, streamOptionsOf } from "./options.js";
+import { attributesOf, flagsOf, itemOf, policyOf, recordOf, splitOptionsOf, streamOptionsOf } from "./options.js";
 import * as structs from "./structs.js";
 import { Subscription } from "./subscription.js";
 
@@ -285,8 +285,10 @@ export class Client {
   }
   #subscribe(what, given, signal, recover = undefined) {
     const opening = this.#call(`${what}With`, { ...given, signal }).catch(recover).then(({ opened }) => opened);
-    const settings = { signal, leaseMs: given.from.leaseMs };
-    const made = new Subscription(`${what} ${given.path}`, opening, settings, () => this.#subscriptions.delete(made));
+    return this.#keep(`${what} ${given.path}`, opening, { signal, leaseMs: given.from.leaseMs });
+  }
+  #keep(name, opening, settings) {
+    const made = new Subscription(name, opening, settings, () => this.#subscriptions.delete(made));
     this.#subscriptions.add(made);
     return made;
   }
@@ -305,6 +307,20 @@ export class Client {
   }
   async removeGroup(path, group) {
     await this.#call("groupRemove", { path: pathOf(path), other: pathOf(group, "group") });
+  }
+
+  // ---- Parallel jobs
+
+  async splits(path, unit, options) {
+    const given = { path: pathOf(path), from: splitOptionsOf(unit, options), decode: structs.splitsAt };
+    return await this.#call("splits", given);
+  }
+  readSplit(split, options) {
+    const { signal } = optionsOf(options, ["signal"]);
+    const token = pathOf(split?.token ?? split, "split's token");
+    const opening = this.#call("readSplit", { path: token, signal }).then(({ opened }) => opened);
+    const name = split.path === undefined ? "split" : `split of ${split.path}`;
+    return this.#keep(name, opening, { signal, whySkipped: "are not a whole line or record" });
   }
 
   // ---- Snapshots, policies and the cluster

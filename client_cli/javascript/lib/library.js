@@ -67,6 +67,8 @@ export const CALLS = {
   setPolicy: 109,
   chunks: 110,
   status: 111,
+  splits: 112,
+  readSplit: 113,
 };
 
 // gfs_flag
@@ -93,6 +95,7 @@ const TAKES = {
   ...typed(STREAM_OPTIONS, "followWith", "consumeWith", "watchWith"),
   setAttributes: typed("int64_t", "mode", "uid", "gid", "mtimeNs", ...RESERVED),
   setPolicy: typed("int64_t", ...POLICY, ...RESERVED),
+  splits: typed("uint64_t", "unit", "maxLength", "offset", ...RESERVED),
   putMany: {
     ...{ path: "const char *", local: "const char *", from: "const void *" },
     ...typed("uint64_t", "size", ...RESERVED),

@@ -5,6 +5,7 @@ import { encodeName } from "./names.js";
 import { ACKS, INHERIT, UNCHANGED } from "./structs.js";
 
 const UINT32_MAX = 2 ** 32 - 1;
+const UNITS = ["bytes", "lines", "records"]; // gfs_unit
 
 const nameOf = (name, what) => encodeName(pathOf(name, what));
 const patternsOf = (given) => (given === undefined ? [] : [given].flat().map((one) => nameOf(one, "pattern")));
@@ -52,6 +53,14 @@ export function recordOf(data, options) {
     ...{ data, size: data.length, writer: nameOf(writer, "writer"), sequence: sizeOf(sequence, "sequence") },
     ...{ sinceMs: since === undefined ? 0 : Math.floor(millisecondsOf(since, "since")), ...UNUSED },
   };
+}
+
+export function splitOptionsOf(unit, options) {
+  const { maxLength, offset = 0 } = optionsOf(options, ["maxLength", "offset"]);
+  if (!UNITS.includes(unit)) throw new TypeError(`unit is "bytes", "lines" or "records", not ${unit}`);
+  if (maxLength === 0) throw new RangeError("maxLength must be at least 1");
+  const range = { maxLength: sizeOf(maxLength ?? 0, "maxLength"), offset: sizeOf(offset, "offset") };
+  return { unit: UNITS.indexOf(unit), ...range, ...UNUSED };
 }
 
 export function itemOf(item) {

@@ -35,6 +35,11 @@ const rawChunksAt = listOf({ ...numbers("offset", "length"), handle: hex, versio
 export const chunksAt = (pointer, chunks) =>
   rawChunksAt(pointer, chunks).map(({ first, count, ...chunk }) => ({ ...chunk, replicas: replicasAt(first, count) }));
 
+const machinesAt = listOf({ name: text, host: text, rack: text });
+const rawSplitsAt = listOf({ token: text, path: text, ...numbers("offset", "length"), first: raw, count: number });
+export const splitsAt = (pointer, splits) =>
+  rawSplitsAt(pointer, splits).map(({ first, count, ...split }) => ({ ...split, machines: machinesAt(first, count) }));
+
 export const statusAt = single({
   ...{ id: text, health: text, codes: (struct, at) => text(struct, at).split(",").filter(Boolean) },
   ...numbers("capacity", "used", "free", "files", "directories", "chunkSize"),

@@ -6,6 +6,7 @@ import { Readiness, Running, call, forgotten, gfs, takeMessage } from "./library
 
 const IN_A_ROW = 64; // messages to deliver before yielding to the event loop
 const LEASE_MS = 30_000; // the default of libgfs
+const NOT_RECORDS = "are not records; write records with append()";
 
 class Message {
   #subscription;
@@ -45,6 +46,7 @@ export class Subscription {
   #signal;
   #running = new Running();
   #leaseMs;
+  #whySkipped;
   #unsettled = new Set(); // the ids of the delivered jobs without done() or again(), or that of the latest event
   #settles = false; // it has delivered a job or an event, so it stays open after an abort until its loop ends
   #abandoned; // the timer that closes an aborted subscription whose messages are never settled
@@ -54,8 +56,9 @@ export class Subscription {
   };
 
   // `opening` is a promise of the stream. `closed` is called once the subscription has closed.
-  constructor(name, opening, { signal, leaseMs }, closed) {
+  constructor(name, opening, { signal, leaseMs, whySkipped = NOT_RECORDS }, closed) {
     this.name = name;
+    this.#whySkipped = whySkipped;
     this.#leaseMs = leaseMs || LEASE_MS;
     this.#closed = closed;
     this.#signal = signal;
@@ -129,8 +132,8 @@ export class Subscription {
     return null;
   }
   #warnOfUnframed({ offset, after }) {
-    const skipped = `skipped ${after - offset} bytes at offset ${offset} that are not records`;
-    process.emitWarning(`${this.name}: ${skipped}; write records with append()`, { code: "GFS_UNFRAMED" });
+    const skipped = `skipped ${after - offset} bytes at offset ${offset} that ${this.#whySkipped}`;
+    process.emitWarning(`${this.name}: ${skipped}`, { code: "GFS_UNFRAMED" });
   }
   #readable() {
     this.#readiness.start();

@@ -22,10 +22,10 @@ from .errors import (AlreadyExists, Deadline, Error, InvalidArgument, IsADirecto
                      Reason, Unreachable)
 from .info import Info
 from .messages import Event, Record
-from .results import Chunk, Cursor, Group, Policy, PolicyInfo, Replica, Snapshot, Status, Totals
+from .results import Chunk, Cursor, Group, Machine, Policy, PolicyInfo, Replica, Snapshot, Split, Status, Totals
 from .streams import AsyncStream, Stream
 
 __all__ = ["AlreadyExists", "AsyncClient", "AsyncFile", "AsyncStream", "Chunk", "Client", "Cursor", "Deadline", "Error",
-           "Event", "Group", "Info", "InvalidArgument", "IsADirectory", "NotADirectory", "NotAllowed", "NotFound",
-           "Policy", "PolicyInfo", "Reason", "Record", "Replica", "Snapshot", "Status", "Stream", "Totals",
-           "Unreachable"]
+           "Event", "Group", "Info", "InvalidArgument", "IsADirectory", "Machine", "NotADirectory", "NotAllowed",
+           "NotFound", "Policy", "PolicyInfo", "Reason", "Record", "Replica", "Snapshot", "Split", "Status", "Stream",
+           "Totals", "Unreachable"]

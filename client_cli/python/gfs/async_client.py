@@ -16,6 +16,7 @@ from .files import PIECE, closing_of
 from .library import Function
 from .messages import Event, Inbox, Message, Record
 from .operations import Operations
+from .results import Split
 from .streams import AsyncStream
 from .structs import CResult
 
@@ -162,6 +163,10 @@ class AsyncClient(Connection, Operations):
               report_outages: bool = False, live: bool = False) -> OpeningStream[Event]:
         """Open a stream of the events at or below `path`. See Client.watch()."""
         return self._stream(subscriptions.watch(path, cursor, start, kinds, to_end, report_outages, live))
+
+    def read_split(self, split: Split | str) -> OpeningStream[Record]:
+        """Open a stream of a split from splits(). See Client.read_split()."""
+        return self._stream(subscriptions.read_split(split))
 
     def _stream(self, request: Request[Inbox[Message]]) -> OpeningStream[Message]:
 

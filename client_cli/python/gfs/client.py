@@ -14,6 +14,7 @@ from .connection import Connection
 from .messages import Event, Record
 from .operations import Operations
 from .reading import ReadFile
+from .results import Split
 from .streams import Stream
 
 if TYPE_CHECKING:
@@ -283,6 +284,20 @@ class Client(Connection):
         See follow() for `to_end` and `report_outages`.
         """
         return Stream(wait(self._use(), subscriptions.watch(path, cursor, start, kinds, to_end, report_outages, live)))
+
+    # ---- Parallel jobs
+
+    splits = blocking(Operations.splits)
+
+    def read_split(self, split: Split | str) -> Stream[Record]:
+        """Return a stream of a split from splits(), or of its token. The `data` of each message is a record, a block of
+        whole lines, or a block of bytes. A replica on this machine is preferred.
+
+        The file may grow or be renamed. If it was replaced, removed, overwritten or truncated, an error with the code
+        "conflict" is raised before a changed byte is delivered. The unfinished last line of a file that may still grow
+        is left out, with a warning in the log "gfs".
+        """
+        return Stream(wait(self._use(), subscriptions.read_split(split)))
 
     # ---- Snapshots, policies and the cluster
 

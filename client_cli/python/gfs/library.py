@@ -71,6 +71,8 @@ class Function(enum.IntEnum):
     SET_POLICY = 109
     CHUNKS = 110
     STATUS = 111
+    SPLITS = 112
+    READ_SPLIT = 113
 
 
 FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {

@@ -18,6 +18,7 @@ from .library import functions
 from .structs import CMessage
 
 CUT, REMOVED, END, UNFRAMED = 2, 3, 5, 6  # gfs_what
+NOT_RECORDS = "are not records; write records with append()"
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,8 +106,10 @@ class Readiness:
 class Inbox(Generic[Message]):
     """The receiving side of a stream, which Stream and AsyncStream share."""
 
-    def __init__(self, name: str, make: Callable[[CMessage, bool], Message], handle: Handle) -> None:
+    def __init__(self, name: str, make: Callable[[CMessage, bool], Message], handle: Handle,
+                 why_skipped: str = NOT_RECORDS) -> None:
         self.name = name
+        self._why_skipped = why_skipped
         self.handle: Handle | None = handle
         self.readiness = Readiness(call("fd", handle, waits=False))
         self.ended = False  # the file was removed, the stream was stopped, or everything has been delivered
@@ -134,9 +137,8 @@ class Inbox(Generic[Message]):
             if given.what == CUT:
                 self._cut = True
             elif given.what == UNFRAMED:
-                logging.getLogger("gfs").warning("%s: skipped %d bytes at offset %d that are not records; write "
-                                                 "records with append()", self.name, given.after - given.offset,
-                                                 given.offset)
+                logging.getLogger("gfs").warning("%s: skipped %d bytes at offset %d that %s", self.name,
+                                                 given.after - given.offset, given.offset, self._why_skipped)
             elif given.what in (REMOVED, END):
                 self.ended = True
                 if given.what == END:

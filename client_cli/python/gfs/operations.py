@@ -15,7 +15,7 @@ from .completions import Request, address_of, data_of, nothing, value_of
 from .errors import AlreadyExists, NotADirectory, NotFound
 from .info import Info, info_of
 from .library import DELETE, NO_FOLLOW, NO_REPLACE, PARENTS, UPDATE, Function
-from .structs import CAttributes, CItem, CPolicy, CRecord, CResult
+from .structs import CAttributes, CItem, CPolicy, CRecord, CResult, CSplitOptions
 
 if TYPE_CHECKING:
     from _typeshed import ReadableBuffer
@@ -288,6 +288,25 @@ class Operations(abc.ABC):
     async def chunks(self, path: Path) -> list[results.Chunk]:
         """Return the chunks of a file and their locations, in order of offset."""
         return await self._run(Request(Function.CHUNKS, results.chunks_of, path_of(path)))
+
+    async def splits(self, path: Path, unit: results.Unit, *, max_length: int | None = None,
+                     offset: int = 0) -> list[results.Split]:
+        """Divide a file, or the files below a directory, for a parallel job. Together the splits give each byte, line
+        or record that the files have now exactly once, also while the files grow. See read_split().
+
+        unit        "bytes", "lines", or "records" for those of append().
+        max_length  The longest split. The default is a chunk, which no split exceeds.
+        offset      For a file, divide only what follows an earlier split, whose `offset + length` this is.
+
+        In a directory, symbolic links, special files, and names that begin with "." or "_" are left out.
+        """
+        if unit not in results.UNITS:
+            raise ValueError(f'unit must be "bytes", "lines" or "records", not {unit!r}')
+        if max_length == 0:
+            raise ValueError("max_length must be at least 1")
+        options = CSplitOptions(results.UNITS.index(unit), number_of(max_length or 0, "length"),
+                                number_of(offset, "offset"))
+        return await self._run(Request(Function.SPLITS, results.splits_of, path_of(path), data=options))
 
     async def status(self) -> results.Status:
         """Return the health and the free space of the cluster."""

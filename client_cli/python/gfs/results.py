@@ -1,14 +1,16 @@
 """The results of copies, and of the calls that describe the cluster."""
 
 import ctypes
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from .arguments import text_of
-from .structs import CChunk, CCluster, CCursor, CGroup, CPolicy, CPolicyInfo, CResult, CSnapshot, CTotals
+from .structs import CChunk, CCluster, CCursor, CGroup, CPolicy, CPolicyInfo, CResult, CSnapshot, CSplit, CTotals
 
 Ack = Literal["all", "primary"]
 ACKS: dict[int, Ack] = {1: "all", 2: "primary"}  # gfs_ack
+Unit = Literal["bytes", "lines", "records"]
+UNITS = ("bytes", "lines", "records")  # gfs_unit
 
 
 def structs_of(result: CResult, kind: type[ctypes.Structure], count: int) -> list[Any]:
@@ -141,6 +143,38 @@ def chunks_of(result: CResult) -> list[Chunk]:
 
     return [Chunk(one.offset, one.length, one.handle, one.version, replicas_of(one))
             for one in structs_of(result, CChunk, result.value)]
+
+
+@dataclass(frozen=True, slots=True)
+class Machine:
+    """A machine whose chunkserver stores a split."""
+    name: str  # "" if the client's key may not list the servers
+    host: str  # of the chunkserver's address, such as "10.0.0.2"
+    rack: str
+
+
+@dataclass(frozen=True, slots=True)
+class Split:
+    """A part of a file, which read_split() reads in any process. It can be pickled."""
+    path: str
+    offset: int  # it has the bytes, lines or records whose last byte is in this range
+    length: int
+    machines: tuple[Machine, ...]  # those that store the range and are up; a hole has none
+    token: str = field(repr=False)  # the split as ASCII text, which read_split() also accepts in other languages
+
+    @property
+    def hosts(self) -> list[str]:
+        """The hosts of its machines, for a scheduler."""
+        return list(dict.fromkeys(one.host for one in self.machines))
+
+
+def splits_of(result: CResult) -> list[Split]:
+    def machines_of(split: CSplit) -> tuple[Machine, ...]:
+        return tuple(Machine(text_of(one.name), text_of(one.host), text_of(one.rack))
+                     for one in split.machines[:split.machines_count])
+
+    return [Split(text_of(one.path), one.offset, one.length, machines_of(one), text_of(one.token))
+            for one in structs_of(result, CSplit, result.value)]
 
 
 @dataclass(frozen=True, slots=True)

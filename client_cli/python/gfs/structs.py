@@ -99,6 +99,19 @@ class CCluster(ctypes.Structure):
                 ("reserved", c_uint64 * 8)]
 
 
+class CSplitOptions(ctypes.Structure):
+    _fields_ = [*fields(c_uint64, "unit max_length offset"), ("reserved", c_uint64 * 4)]
+
+
+class CMachine(ctypes.Structure):
+    _fields_ = [*fields(c_char_p, "name host rack"), ("reserved", c_uint64 * 4)]
+
+
+class CSplit(ctypes.Structure):
+    _fields_ = [*fields(c_char_p, "token path"), *fields(c_uint64, "offset length"), ("machines", POINTER(CMachine)),
+                ("machines_count", c_size_t), ("reserved", c_uint64 * 4)]
+
+
 class CCall(ctypes.Structure):
     _fields_ = [("id", c_uint64), ("on", c_void_p), *fields(c_char_p, "path other"), ("offset", c_uint64),
                 ("data", c_void_p), ("size", c_size_t), *fields(c_int, "what how"), ("reserved", c_uint64 * 4)]

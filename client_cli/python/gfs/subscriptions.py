@@ -10,6 +10,7 @@ from .completions import Request
 from .library import (IGNORE_CASE, LIVE, REMOVE_DONE, REPORT_OUTAGES, REPORT_UNFRAMED, TO_END, WAIT_FOR_FILE,
                       WITH_CONTENT, Function)
 from .messages import Event, Inbox, Record, event_of, record_of
+from .results import Split
 from .structs import CResult, CStreamOptions
 
 Patterns = str | Iterable[str] | None
@@ -38,6 +39,15 @@ def follow(path: Path, offset: int, to_end: bool, wait_for_file: bool, report_ou
     flags = flags_of((TO_END, to_end), (WAIT_FOR_FILE, wait_for_file), (REPORT_OUTAGES, report_outages))
     return Request(Function.FOLLOW_WITH, lambda result: Inbox(f"follow {text_of(name)}", record_of, handle_of(result)),
                    name, offset=number_of(offset, "offset"), data=options_of(flags=flags | REPORT_UNFRAMED))
+
+
+def read_split(split: Split | str) -> Request[Inbox[Record]]:
+    if not isinstance(split, (Split, str)):
+        raise TypeError(f"{split!r} is neither a Split nor its token")
+    token, name = (split.token, f"split of {split.path}") if isinstance(split, Split) else (split, "split")
+    why_skipped = "are not a whole line or record"
+    return Request(Function.READ_SPLIT, lambda result: Inbox(name, record_of, handle_of(result), why_skipped),
+                   encoded(token))
 
 
 def consume(path: Path, group: str, dead_letter: Path | None, max_tries: int | None, delay: float | None,

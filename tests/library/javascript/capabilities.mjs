@@ -102,6 +102,19 @@ assert.deepEqual([snapshot.name, snapshot.source, snapshot.files], ["k", "/k/man
 await gfs.removeSnapshot("k");
 const [chunk] = await gfs.chunks("/k/file");
 assert.deepEqual([chunk.length, chunk.replicas.map(({ state }) => state)], [7, ["ok", "ok", "ok"]]);
+await gfs.put("/k/table", "one\ntwo\nthree");
+const splits = JSON.parse(JSON.stringify(await gfs.splits("/k/table", "lines", { maxLength: 6 })));
+assert.deepEqual(splits.map(({ offset, length }) => [offset, length]), [[0, 6], [6, 6], [12, 1]]);
+assert.deepEqual(splits[0].machines.map(({ host, rack }) => `${host} ${rack}`).sort()[0], "127.0.0.1 r1");
+const lines = [];
+for (const split of [splits[0], splits[1].token, splits[2]]) {
+  for await (const block of gfs.readSplit(split)) lines.push(`${block}`);
+}
+assert.deepEqual(lines, ["one\n", "two\n", "three"]);
+await gfs.put("/k/table", "replaced");
+await assert.rejects(gfs.readSplit(splits[0]).next(), { code: "conflict" });
+await assert.rejects(gfs.splits("/k/table", "words"), TypeError);
+assert.throws(() => gfs.readSplit(null), TypeError);
 const status = await gfs.status();
 assert.deepEqual([status.serversUp, status.chunkSize, status.chunksLost], [3, 2 ** 26, 0]);
 assert(status.free > 0 && Array.isArray(status.codes));

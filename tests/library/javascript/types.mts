@@ -30,6 +30,9 @@ for await (const job of gfs.consume("/a", "workers", { deadLetter: "/dead", maxT
 }
 gfs.consume("/a", "g", { match: ["*.a"], exclude: "b", ignoreCase: true, settleMs: 1000, remove: true, content: true });
 await gfs.open("/a", "r", { gapless: true });
+for (const split of await gfs.splits("/a", "lines", { maxLength: 1000 })) {
+  for await (const lines of gfs.readSplit(split)) console.log(split.machines[0]?.host, lines.data.length);
+}
 
 // @ts-expect-error: a path is a string
 await gfs.stat(5);
