@@ -254,6 +254,7 @@ Task<> exercise(Stage& stage, std::string& counts) {
     features.push_back(rewritten_files(stage, writers.mount()));
     features.push_back(settling_uploads(stage, writers.mount()));
     features.push_back(unclaimed_writes(stage));
+    features.push_back(split_files(stage));
   }
   Outages outages(stage, writers, features);
   TaskGroup users;

@@ -15,5 +15,7 @@ std::unique_ptr<Feature> settling_uploads(Stage& stage, mounts::SystemCalls& mou
 // `removals`: no write that was acknowledged to a writer without a claim ends in the trash unprocessed. Such a writer fails
 // only if its file is removed, and a file from the trash is writable again.
 std::unique_ptr<Feature> unclaimed_writes(Stage& stage);
+// `splits`: the splits of a file give each of its lines or records once, and nothing that has changed since the plan.
+std::unique_ptr<Feature> split_files(Stage& stage);
 
 }  // namespace gfs::sim::guarantees
