@@ -69,6 +69,7 @@ struct Node {
   bool shown_set_id = false;                // the kernel may have a mode with which execve() changes the user or group
   std::optional<Instant> created;           // by this mount
 
+  void note_hole() { holes = std::make_unique<CountedHoles>(); }
   bool has_counted_holes() const { return holes && holes->version == ContentVersion::of(record); }
 };
 

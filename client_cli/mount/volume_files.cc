@@ -5,6 +5,7 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "client_cli/client/cluster/fragments.h"
 #include "client_cli/mount/status.h"
 #include "client_cli/mount/volume_parts.h"
 
@@ -324,6 +325,7 @@ Task<> Volume::Parts::write(OpenFiles::Handle* open, std::uint64_t offset, std::
   const std::uint64_t kernel_end = offset + bytes.size();  // also for an append, which may land later in the file
   if (mode.appends) offset = file.size();
   if (!mode.appends) open->note_write();
+  if (offset >= file.size() + client::kBlockSize) shared.node.note_hole();
   if (!mode.direct) shared.has_pages = true;
   Task<> accepted = mode.appends ? file.append(std::move(bytes), mode.split_by) : file.write(offset, std::move(bytes));
   co_await std::move(accepted);

@@ -61,7 +61,7 @@ Task<> Volume::punch(HandleId handle, std::uint64_t offset, std::uint64_t size, 
     }
   }
   pages.succeeded();
-  shared.node.holes = std::make_unique<CountedHoles>();
+  shared.node.note_hole();
 }
 
 Task<> Volume::zero(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread) {

@@ -81,8 +81,14 @@ bool is_outside_group(pid_t thread, gid_t group) {
   return false;
 }
 
+// The table of a caller in a chroot lacks the mounts above its root, so this process's own is better if it applies.
 MountTable mounts_of_caller(pid_t thread) {
-  return is_hidden(thread) ? MountTable() : read_mount_table(fmt::format("/proc/{}/mountinfo", thread));
+  if (is_hidden(thread)) return {};
+  struct stat own{}, theirs{};
+  const bool is_here = ::stat("/proc/self/ns/mnt", &own) == 0 &&
+                       ::stat(fmt::format("/proc/{}/ns/mnt", thread).c_str(), &theirs) == 0 &&
+                       own.st_ino == theirs.st_ino;
+  return is_here ? read_mount_table() : read_mount_table(fmt::format("/proc/{}/mountinfo", thread));
 }
 
 bool may_have_hidden_callers() {

@@ -143,6 +143,18 @@ TEST_F(Punches, APowerCutKeepsSyncedChangesAndDamagesNoBlock) {
   }
 }
 
+TEST_F(Punches, AreOnTheDiskBeforeTheNextRecord) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    SCOPED_TRACE(seed);
+    begin(seed);
+    ASSERT_TRUE(put(punch_of(kBlock, kBlock)) && put(write_of(kLength, "more")));
+    life.reset();
+    platter->power_cut();
+    open();
+    expect_state_from(2);
+  }
+}
+
 // A truncation syncs the data file, so the journal no longer restores the bytes before the cut.
 TEST_F(Punches, AnOverwriteAfterATruncationCannotTearABlock) {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {

@@ -70,6 +70,7 @@ class Ranges(ClusterTest):
         image = self.write_sparse("image", range(MIB // 2, 16 * MIB, MIB), 16 * MIB - MIB // 2 + 8 * KIB)
         with open(image, "r+b") as file:
             file.write(bytes(256 * KIB))
+        self.assertLess(image.stat().st_blocks * 512, 2 * MIB)
         local = Path(self.top.parent, "local")
         subprocess.run(["cp", image, local], check=True)
         self.assertLess(local.stat().st_blocks * 512, 2 * MIB)
