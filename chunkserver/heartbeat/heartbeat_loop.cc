@@ -169,6 +169,7 @@ bus::RegisterServer HeartbeatLoop::registration() const {
   ask.there = ends_.there;
   ask.named = true;
   ask.parts = true;
+  ask.punches = true;
   ask.rack = settings_.rack;
   ask.name = settings_.name;
   ask.capacity = totals.capacity;

@@ -45,7 +45,8 @@ struct PagesVersion {
 struct CountedHoles {
   ContentVersion version;
   std::uint64_t bytes = 0;
-  bool is_sparse = true;  // so later versions are counted too, even while the file is closed
+  bool is_sparse = true;           // so later versions are counted too, even while the file is closed
+  Instant retry = Instant::max();  // if the count has failed
 };
 
 struct Node {

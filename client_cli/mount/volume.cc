@@ -258,7 +258,7 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
   }
   const bool is_sparse = found->holes && found->holes->is_sparse;
   if (shared && (is_sparse ? shared->file.clean() : shared->writers == 0)) co_await shared->file.view().count_holes();
-  if (!shared && is_sparse && !found->has_counted_holes()) {
+  if (!shared && is_sparse && (!found->has_counted_holes() || parts.connection.now() >= found->holes->retry)) {
     FileView view(parts.services, *found);
     view.forget_layouts();
     co_await view.count_holes();

@@ -59,6 +59,7 @@ Task<> Volume::punch(HandleId handle, std::uint64_t offset, std::uint64_t size, 
       co_await write(handle, offset, std::string(piece, '\0'), {.thread = thread});
       offset += piece;
     }
+    co_await shared.file.commit(File::Commit::data);
   }
   pages.succeeded();
   shared.node.note_hole();
@@ -67,8 +68,11 @@ Task<> Volume::punch(HandleId handle, std::uint64_t offset, std::uint64_t size, 
 Task<> Volume::zero(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   PageGuard pages(parts_->group, open->shared);
-  co_await punch(handle, offset, size, thread);
+  File& file = open->shared->file;
+  // The extension comes first, because a quota may refuse it.
+  if (offset + size > file.size()) co_await file.view().check_punches();
   co_await parts_->extend(open, offset + size);
+  co_await punch(handle, offset, size, thread);
   pages.succeeded();
 }
 

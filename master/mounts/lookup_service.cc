@@ -42,7 +42,10 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   if (found.value == 0) co_return reply;
   if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, kJustOpened);
   reply.record = record_of(state_, found);
-  reply.takes_punches = (ask.wants & bus::MountLook::kGaps) != 0 && state_.has_level(kLevelOfRangeCalls);
+  reply.takes_punches = (ask.wants & bus::MountLook::kGaps) != 0 && state_.has_level(kLevelOfRangeCalls) &&
+                        std::ranges::none_of(servers_.all(), [](const auto& one) {
+                          return one.second.registered() && !one.second.punches;
+                        });
   if ((ask.wants & bus::MountLook::kWriteState) != 0)
     reply.writes = write_state(state_, found, state_.time_at(executor_.now()));
   reads_.release({found, ask.reader});

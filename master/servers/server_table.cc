@@ -113,6 +113,7 @@ void ServerTable::open_session(const bus::RegisterServer& ask, std::string route
   server.named = ask.named;
   server.name = ask.name;
   server.copies_parts = ask.parts;
+  server.punches = ask.punches;
   server.apart = is_apart(ask);
   server.capacity = ask.capacity;
   server.used = ask.used;

@@ -66,6 +66,7 @@ struct Server {
   bool named = false;           // it says who it is when it is dialled
   std::string name;             // for people, as it registered; empty: an older server
   bool copies_parts = false;    // it can copy a part of a chunk
+  bool punches = false;         // it can punch holes
   bool apart = false;           // it runs on another machine than the master
   std::deque<Instant> returns;  // the last times that it came back after it had been lost
   std::deque<Instant> breaks;   // the last times that a session took the place of one without a goodbye

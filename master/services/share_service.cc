@@ -32,9 +32,23 @@ Task<Decision> ShareService::commit_frozen(ShareChunksOp op, RequestId request, 
   op.is_frozen = true;
   const Journal::Condition is_frozen = [&]() -> Result<> {
     if (layout_.truncation.cuts(op.inode)) return fail(Code::conflict, "file {} is being truncated", op.inode);
+    if (Result<> enough = check_replicas(op); !enough) return enough;
     return freezes ? freeze.check() : Result<>();
   };
   co_return co_await journal_.commit_if(is_frozen, op, request, digest);
+}
+
+Result<> ShareService::check_replicas(const ShareChunksOp& op) const {
+  if (Result<> possible = check_sharing(state_, op); !possible) return possible;
+  const std::size_t minimum = layout_.placer.minimum(op.inode, state_.names().inode(op.inode)->replicas);
+  const auto first = static_cast<std::uint32_t>(op.offset / state_.chunk_size());
+  const auto count = static_cast<std::uint32_t>((op.size + state_.chunk_size() - 1) / state_.chunk_size());
+  for (const ChunkHandle handle : state_.chunks().range(op.source, first, count)) {
+    const Configuration configuration = state_.chunks().find(handle)->configuration;
+    if (configuration.members.size() < minimum + configuration.joining.size())
+      return fail(Code::conflict, "chunk {} has fewer than {} replicas", handle, minimum);
+  }
+  return {};
 }
 
 }  // namespace gfs::master

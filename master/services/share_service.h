@@ -23,6 +23,8 @@ class ShareService {
 
  private:
   Task<Decision> commit_frozen(ShareChunksOp op, RequestId request, std::uint32_t digest);
+  // conflict: a write to the target would not be acknowledged with as few replicas as a chunk of the range has.
+  Result<> check_replicas(const ShareChunksOp& op) const;
 
   const MasterState& state_;
   Journal& journal_;

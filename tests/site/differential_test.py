@@ -219,6 +219,8 @@ class Lane:
     def copy_range(self, source, whole=False):
         target = self.choose_target(source)
         old, start, offset = b"", 0, 0
+        if target.data is not None and (whole or self.random.random() < 0.3):
+            self.remove(target)  # only a new file can share chunks
         if target.data and not whole and self.random.random() < 0.4:
             old = target.data
             start, offset = self.random.randint(0, len(source.data)), self.random.randint(0, len(old))

@@ -61,8 +61,10 @@ struct RegisterServer {
   std::vector<DiskProgress> progress;  // of the disks in use, at most 64
   bool parts = false;                  // it knows CopyChunk::part
   std::string name = {};               // for people; empty: an older server
+  bool punches = false;                // it knows MutationKind::punch
+  std::size_t unused_fields() const { return punches ? 0 : 1; }
   GFS_FIELDS(server, session, control, data, rack, capacity, used, free, chunks, seen, here, there, named, progress,
-             parts, name);
+             parts, name, punches);
 };
 
 // Shows that the server is alive, and extends its session. refused: as for RegisterServer.

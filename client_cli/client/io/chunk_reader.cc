@@ -621,8 +621,7 @@ Task<ChunkReader::End> ChunkReader::length_of(ChunkAt at, bus::ChunkLayout layou
       reply = fail(Code::missing_data, "chunk {} has only {} of its synced bytes", layout.handle, reply->length);
     if (reply && reply->length <= context_.master.chunk_size()) {
       co_await check_still_here(at, layout, reply->version, deadline);
-      // With --ack primary, a secondary may still have a hole where an acknowledged write belongs.
-      if (holes != nullptr && member.server == layout.primary) *holes = std::move(reply->holes);
+      if (holes != nullptr) *holes = std::move(reply->holes);
       co_return End{reply->length, reply->in_doubt};
     }
     if (reply) {

@@ -57,7 +57,7 @@ class ChunkReader {
     std::uint64_t begin = 0, end = 0;
   };
   Task<std::optional<Extent>> find_data(InodeId inode, std::string path, std::uint64_t offset);
-  // The bytes below `size` that are holes in the file's first chunks, as far as the servers tell it by the deadline.
+  // The bytes below `size` that are holes in the file's first chunks.
   Task<std::uint64_t> count_holes(InodeId inode, std::string path, std::uint32_t chunks, std::uint64_t size,
                                   Instant deadline);
   // Reads any range of the pack that holds a file, in a single attempt. Returns fewer bytes where the pack ends, and none

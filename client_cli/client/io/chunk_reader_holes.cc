@@ -95,15 +95,14 @@ Task<std::optional<std::uint32_t>> ChunkReader::digest(ChunkAt at, std::uint64_t
   co_return digest_of(crcs);
 }
 
-// Whatever is uncertain counts as data, so that a read decides.
 Task<std::vector<ChunkReader::Extent>> ChunkReader::extents_of(ChunkAt at, bus::ChunkLayout layout, Instant deadline) {
-  const std::uint64_t chunk_size = context_.master.chunk_size(), begin = layout.index * chunk_size;
+  const std::uint64_t begin = layout.index * context_.master.chunk_size();
   Attempts attempts("length of " + at.text());
   std::vector<std::uint32_t> borders;
   const Result<End> length = co_await length_of(at, layout, context_.master.on_shadow(),
                                                 context_.settings.call_deadline, attempts, deadline, &borders)
                                  .outcome();
-  if (!length || length->in_doubt) co_return std::vector<Extent>{{begin, begin + chunk_size}};
+  if (!length || length->in_doubt) co_await fail(Code::unavailable, "the holes of {} are not known", at.text());
   const bool is_sound = borders.size() % 2 == 0 && std::ranges::is_sorted(borders) &&
                         (borders.empty() || borders.back() * kBlockSize < length->size);
   std::vector<Extent> extents{{begin, begin + length->size}};
@@ -115,12 +114,16 @@ Task<std::vector<ChunkReader::Extent>> ChunkReader::extents_of(ChunkAt at, bus::
   co_return extents;
 }
 
+// Whatever is uncertain counts as data, so that a read decides.
 Task<std::optional<ChunkReader::Extent>> ChunkReader::find_data(InodeId inode, std::string path, std::uint64_t offset) {
-  for (auto first = static_cast<std::uint32_t>(offset / context_.master.chunk_size());; first += kHolePage) {
+  const std::uint64_t chunk_size = context_.master.chunk_size();
+  for (auto first = static_cast<std::uint32_t>(offset / chunk_size);; first += kHolePage) {
     const bus::LocateForRead::Reply page = co_await ask_page(inode, first, kHolePage, path, context_.deadline());
     for (const bus::ChunkLayout& layout : page.layout) {
       const ChunkAt at{inode, layout.index, path};
-      const std::vector<Extent> extents = co_await extents_of(at, layout, context_.deadline());
+      const std::vector<Extent> whole{{layout.index * chunk_size, (layout.index + 1) * chunk_size}};
+      const std::vector<Extent> extents =
+          (co_await extents_of(at, layout, context_.deadline()).outcome()).value_or(whole);
       const auto found = std::ranges::upper_bound(extents, offset, {}, &Extent::end);
       if (found != extents.end()) co_return Extent{std::max(offset, found->begin), found->end};
     }
@@ -135,7 +138,7 @@ Task<std::uint64_t> ChunkReader::count_holes(InodeId inode, std::string path, st
     requests.push_back(count_holes_in({inode, index, path}, size, deadline));
   const std::vector<Result<std::uint64_t>> counts = co_await all_of(std::move(requests));
   std::uint64_t holes = 0;
-  for (const Result<std::uint64_t>& count : counts) holes += count.value_or(0);
+  for (const Result<std::uint64_t>& count : counts) holes += co_await Result<std::uint64_t>(count);
   co_return holes;
 }
 

@@ -400,8 +400,7 @@ Task<> File::grow(std::uint64_t size) {
 
 Task<bool> File::punch_chunks(std::uint64_t offset, std::uint64_t size) {
   co_await save_data();
-  co_await view_.refresh();
-  if (!view_.takes_punches()) co_await fail(Code::unknown_kind, "holes need `gfs-cli upgrade finalize`");
+  co_await view_.check_punches();
   if (view_.record().pack.value != 0) co_return false;
   if (offset + size > view_.size()) co_await view_.measure();
   if (offset >= view_.size()) co_return true;

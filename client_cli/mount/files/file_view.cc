@@ -10,6 +10,7 @@ namespace {
 
 constexpr Duration kMeasuredTime = 1s;
 constexpr Duration kCountTime = 1s;  // stat() does not wait longer for the holes
+constexpr Duration kCountAgain = 10s;
 
 }  // namespace
 
@@ -39,6 +40,11 @@ Task<> FileView::refresh() {
     if (!reply) co_await fail(as_stale(std::move(reply).error()));
     adopt(*reply);
   } while (record().appends && mapped_ != ContentVersion::of(record()));
+}
+
+Task<> FileView::check_punches() {
+  co_await refresh();
+  if (!takes_punches_) co_await fail(Code::unknown_kind, "holes need a finalized upgrade of all servers");
 }
 
 void FileView::adopt(const bus::MountLook::Reply& reply) {
@@ -88,13 +94,15 @@ Task<> FileView::measure() {
 
 Task<> FileView::count_holes() {
   const InodeRecord& file = record();
-  if (file.appends || file.chunks == 0 || file.size <= client::kFragmentMax || node_.has_counted_holes()) co_return;
+  if (file.appends || file.chunks == 0 || file.size <= client::kFragmentMax) co_return;
+  if (node_.has_counted_holes() && services_.connection.now() < node_.holes->retry) co_return;
   const ContentVersion version = ContentVersion::of(file);
   const Result<std::uint64_t> bytes =
       co_await services_.connection.reader
           .count_holes(inode_, info().path, file.chunks, file.size, services_.connection.now() + kCountTime)
           .outcome();
-  node_.holes = std::make_unique<CountedHoles>(version, bytes.value_or(0), bytes.value_or(0) > 0);
+  node_.holes = std::make_unique<CountedHoles>(version, bytes.value_or(0), bytes.value_or(1) > 0);
+  if (!bytes) node_.holes->retry = services_.connection.now() + kCountAgain;
 }
 
 void FileView::forget_size() {

@@ -27,6 +27,8 @@ class FileView {
   Task<> count_holes();
   // Whether the cluster can punch holes, according to the last refresh().
   bool takes_punches() const { return takes_punches_; }
+  // refresh(), and unknown_kind if it cannot.
+  Task<> check_punches();
   // For the client library, which uses the path in error texts.
   bus::FileInfo info() const;
   // Rises whenever bytes that were read before may be outdated.

@@ -119,7 +119,9 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   Result<> room = check_growth(update.names, op.inode, inode->size, length);
   if (!room) return refusal(std::move(room).error());
   update.chunks.cut(cut, rest);
-  (void)update.drop_chunks(op.inode, first);
+  // Chunks beyond the logged size have content too, although it was never synced.
+  const bool loses_content =
+      update.drop_chunks(op.inode, first) > 0 && !inode->appends && update.tables.level >= kLevelOfRangeCalls;
   inode->chunks = update.chunks.end(op.inode);
   // The time of the restore would make the file seem newer than its copy in a mirror.
   const bool is_repeated = is_repeated_after_restore(update.state, op);
@@ -134,8 +136,11 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   if (inode->appends && length > before && !is_repeated && update.tables.level >= kLevelOfPadding)
     inode->unpadded = true;
   update.names.resize(op.inode, length);
-  if (length != before)
-    update.note_content(op.inode, length < before ? StateUpdate::Content::rewritten : StateUpdate::Content::grown);
+  if (length < before || loses_content) {
+    update.note_content(op.inode, StateUpdate::Content::rewritten);
+  } else if (length > before) {
+    update.note_content(op.inode, StateUpdate::Content::grown);
+  }
   update.tables.groups.cut(op.inode, length, update.state.index());
   // An emptied file is no job. It is incomplete only if it was emptied through an open file, which will be closed.
   if (op.size == 0 && !inode->appends) update.arrivals().note_incomplete(op.inode);

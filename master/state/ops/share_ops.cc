@@ -21,6 +21,10 @@ std::string_view obstacle_to(const MasterState& state, const ShareChunksOp& op) 
   }
   if (op.source == op.inode) return "they are the same file";
   if (source.incomplete || state.claims().since(op.source)) return "the source is being written";
+  // A restore relies on the handles at one place of a file to rise (choose_successor()). The source's may be lower than
+  // those that the target has dropped.
+  if (target.revision != 0) return "the target has been overwritten or truncated";
+  if (source.replicas < target.replicas) return "the source has fewer replicas";
   if (source.ack != target.ack) return "their writes are acknowledged differently";
   if (op.size == 0 || op.offset > source.size || op.size > source.size - op.offset) return "the source ends before";
   const std::uint64_t end = op.offset + op.size;

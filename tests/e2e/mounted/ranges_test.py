@@ -25,9 +25,12 @@ class Ranges(ClusterTest):
         super().setUp()
         self.top = Path(self.enterContext(mounts.Mount(self.cluster)).path)
 
+    def replicas(self):
+        return Path(self.cluster.root).glob("*/chunks/*/*.data")
+
     def stored(self):
         """The space of the replicas on each of the three chunkservers."""
-        return sum(path.stat().st_blocks * 512 for path in Path(self.cluster.root).glob("*/chunks/*/*.data")) / 3
+        return sum(path.stat().st_blocks * 512 for path in self.replicas()) / 3
 
     def write_sparse(self, name, offsets, size):
         with open(self.top / name, "wb", 0) as file:
@@ -112,6 +115,29 @@ class Ranges(ClusterTest):
                 self.assertGreaterEqual(self.stored() - before, len(content))
                 self.assertTrue((self.top / f"{name}.copy").read_bytes() == content)
 
+    def test_a_file_that_has_had_other_chunks_shares_none(self):
+        """A restore would take a copy of the older chunks for the successor of those that the file had."""
+        for name in ("older", "newer"):
+            (self.top / name).write_bytes(os.urandom(3 * MIB))
+        before = set(self.replicas())
+        subprocess.run(["cp", self.top / "older", self.top / "newer"], check=True)
+        self.assertEqual(len(set(self.replicas()) - before), 3)
+
+    def test_a_copy_has_the_replicas_of_its_directory_at_once(self):
+        (self.top / "scratch").mkdir()
+        self.cluster.cli("setpolicy", "/scratch", "--replicas", "1", "--min", "1")
+        self.cluster.cli("repair", "pause")
+        (self.top / "scratch/f").write_bytes(os.urandom(3 * MIB))
+        subprocess.run(["cp", self.top / "scratch/f", self.top / "copy"], check=True)
+        self.assertGreaterEqual(self.stored(), 4 * MIB)
+
+    def test_holes_are_found_without_the_primary(self):
+        self.write_sparse("image", [0, 8 * MIB], 9 * MIB)
+        for server in self.cluster.chunkservers[:2]:
+            server.kill()
+        with open(self.top / "image", "rb") as file:
+            self.assertEqual(os.lseek(file.fileno(), MIB, os.SEEK_DATA), 8 * MIB)
+
     def test_a_shared_copy_counts_against_a_quota(self):
         (self.top / "source").write_bytes(os.urandom(3 * MIB))
         (self.top / "limited").mkdir()
@@ -120,6 +146,10 @@ class Ranges(ClusterTest):
             with self.assertRaises(OSError) as refusal:
                 os.copy_file_range(source.fileno(), target.fileno(), 1 << 30)
         self.assertEqual((refusal.exception.errno, (self.top / "limited/copy").stat().st_size), (errno.EDQUOT, 0))
+
+        (self.top / "limited/copy").write_bytes(b"kept")
+        self.assertRaises(subprocess.CalledProcessError, fallocate, "--zero-range", self.top / "limited/copy", 0, 3 * MIB)
+        self.assertEqual((self.top / "limited/copy").read_bytes(), b"kept")
 
 
 if __name__ == "__main__":

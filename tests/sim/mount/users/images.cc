@@ -17,6 +17,8 @@ Task<> Images::round(MountProcess& process) {
   const Semaphore::Held turn = co_await turn_.take(1);
   co_await recover(process);
   Image& image = images_.at(random_.below(images_.size()));
+  if (!image.path.empty() && random_.chance(0.3))  // only a new file can share chunks
+    co_await process.calls.remove(std::exchange(image, {}).path, false);
   if (image.path.empty()) image.path = fmt::format("image{}-{}", mount_, ++created_);
   image.earlier = {image.content};
   process.note("open " + image.path);
@@ -56,8 +58,9 @@ Task<> Images::client_round() {
 Task<> Images::change(MountProcess& process, Descriptor& file, Image& image) {
   const std::uint64_t choice = random_.below(100);
   Image& source = images_.at(random_.below(images_.size()));
-  if (choice < 30 && &source != &image && !source.path.empty()) co_return co_await copy(process, file, image, source);
-  if (choice < 60) co_return co_await write(process, file, image);
+  if (choice < (image.content.empty() ? 80 : 30) && &source != &image && !source.path.empty())
+    co_return co_await copy(process, file, image, source);
+  if (choice < (image.content.empty() ? 90 : 60)) co_return co_await write(process, file, image);
   if (choice < 65) {
     co_await file.sync();
     image.earlier = {image.content};
