@@ -70,6 +70,8 @@ inline constexpr std::uint32_t kLevelOfClaimedChanges = 9;
 inline constexpr std::uint32_t kLevelOfDisplacing = 9;
 // Chunkservers can punch holes, and a file can take chunks of another one.
 inline constexpr std::uint32_t kLevelOfRangeCalls = 9;
+// A truncation or a claim changes the revision even if it reaches only bytes beyond the logged size.
+inline constexpr std::uint32_t kLevelOfUnsyncedRevisions = 9;
 // The log level that has expected sources, services and alarms, and that records alerts about each of them.
 inline constexpr std::uint32_t kLevelOfWorkRecords = 9;
 

@@ -7,6 +7,7 @@ import random
 import struct
 import subprocess
 import sys
+import threading
 import unittest
 
 from source_package import Cluster, gfs, main
@@ -107,7 +108,8 @@ class Splits(unittest.TestCase):
         with self.assertLogs("gfs") as logged:
             self.assertEqual(self.data_of([split]), [b"one\n"])
         self.assertIn("skipped 2 bytes at offset 4", logged.output[0])
-        self.assertEqual(self.data_of(self.client.splits(self.path, "lines", offset=6)), [b"two\nthree\n"])
+        self.assertEqual((split.offset, split.length), (0, 4))
+        self.assertEqual(self.data_of(self.client.splits(self.path, "lines", offset=4)), [b"two\nthree\n"])
         self.assertEqual(self.client.splits(self.path, "lines", offset=14), [])
         self.assert_fails("conflict", self.client.splits, self.path, "lines", offset=15)
 
@@ -163,6 +165,39 @@ class Splits(unittest.TestCase):
                     (split, ) = self.client.splits(self.path, "bytes")
                     change()
                     self.assert_fails("conflict", self.read, split)
+
+    def test_a_change_of_unsynced_appends_is_an_error(self):
+        changes = {"overwritten": lambda path: self.client.write(path, b"X", 17),
+                   "emptied": lambda path: self.client.truncate(path, 0),
+                   "shortened": lambda path: self.client.truncate(path, 18)}
+        for name, change in changes.items():
+            with self.subTest(name):
+                self.client.append(self.path + name, b"first")
+                (split, ) = self.client.splits(self.path + name, "bytes")
+                change(self.path + name)
+                self.client.append(self.path + name, b"other")
+                self.assert_fails("conflict", self.read, split)
+
+    def test_a_snapshot_has_its_last_line(self):
+        self.append(b"a\nb")
+        self.client.create_snapshot(self.path, "lines")
+        self.assertEqual(self.data_of(self.client.splits("/.snapshots/lines", "lines")), [b"a\nb"])
+
+    def test_a_rotation_during_the_call_hides_no_file(self):
+        def rotate():
+            self.client.rename(f"{self.path}/z.1", f"{self.path}/z.2")
+            self.client.rename(f"{self.path}/z", f"{self.path}/z.1")
+            for file in files:
+                file.close()
+
+        self.client.put_many({f"{self.path}/z": b"new", f"{self.path}/z.1": b"old"}, parents=True)
+        # The call waits for these files before it looks at the logs.
+        files = [self.client.open(f"{self.path}/a{number}", "xb", 0) for number in range(16)]
+        rotation = threading.Timer(0.3, rotate)
+        rotation.start()
+        splits = self.client.splits(self.path, "bytes")
+        rotation.join()
+        self.assertCountEqual(self.data_of(splits), [b"new", b"old"])
 
     def test_an_overwrite_during_the_read_is_never_delivered(self):
         self.client.put(self.path, b"")

@@ -1,7 +1,10 @@
 #include "client_cli/client/splits/split_planner.h"
 
+#include <set>
+
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/special_files.h"
+#include "client_cli/client/splits/split_reader.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/whole/version_reader.h"
 
@@ -13,8 +16,9 @@ class SplitPlanner {
   SplitPlanner(Filesystem& filesystem, SplitOptions options)
       : filesystem_(filesystem), context_(filesystem.parts().context), options_(options) {}
 
-  Task<std::vector<PlannedSplit>> divide_file(std::string path) {
-    const Measured found = co_await measure(std::move(path));
+  // Without an inode, it takes the file that has the path now.
+  Task<std::vector<PlannedSplit>> divide_file(std::string path, InodeId inode = {}) {
+    const Measured found = co_await measure(std::move(path), inode);
     const std::uint64_t chunk_size = filesystem_.chunk_size();
     std::vector<PlannedSplit> splits;
     std::vector<bus::ChunkLayout> page;
@@ -37,30 +41,40 @@ class SplitPlanner {
       splits.push_back(std::move(one));
       at += length;
     }
+    if (options_.unit == SplitUnit::lines && found.file.may_grow && !splits.empty()) {
+      const std::uint64_t end = co_await end_of_lines(found.file);
+      for (PlannedSplit& one : splits) {
+        one.offset = std::min(one.offset, end);
+        one.length = std::min(one.length, end - one.offset);
+      }
+    }
     co_return splits;
   }
 
+  // Files are followed by their inodes, so that a rename after the listing neither hides nor doubles one.
   Task<std::vector<PlannedSplit>> divide_tree(std::string top) {
-    std::vector<PlannedSplit> splits;
-    std::string after;
-    do {
-      bus::ListTree::Reply page = co_await filesystem_.tree_page(top, after);
-      std::erase_if(page.entries, [&](const bus::ListTree::Entry& entry) { return !is_input(entry.info, top); });
-      std::vector<Result<std::vector<PlannedSplit>>> files(page.entries.size(), std::vector<PlannedSplit>());
-      bool has_failed = false;
-      const auto divide = [&](std::size_t i) -> Task<> {
-        if (has_failed) co_return;
-        files[i] = co_await divide_file(page.entries[i].info.path).outcome();
-        if (!files[i] && files[i].error().code == Code::not_found) files[i].emplace();  // removed since the listing
-        has_failed = has_failed || !files[i];
-      };
-      co_await transfer::for_each(files.size(), kFilesAtOnce, divide);
-      for (Result<std::vector<PlannedSplit>>& file : files) {
-        if (!file) co_await fail(std::move(file));
-        std::ranges::move(*file, std::back_inserter(splits));
+    const std::vector<Input> inputs = co_await list_inputs(std::move(top));
+    std::set<InodeId> listed;
+    for (const Input& input : inputs) listed.insert(input.inode);
+    std::vector<Result<std::vector<PlannedSplit>>> files(inputs.size(), std::vector<PlannedSplit>());
+    bool has_failed = false;
+    const auto divide = [&](std::size_t i) -> Task<> {
+      if (has_failed) co_return;
+      const auto is_gone = [&] { return !files[i] && files[i].error().code == Code::not_found; };
+      files[i] = co_await divide_file(inputs[i].path, inputs[i].inode).outcome();
+      if (is_gone()) {  // a new file may have replaced it
+        files[i] = co_await divide_file(inputs[i].path).outcome();
+        if (is_gone() || (files[i] && !files[i]->empty() && listed.contains(files[i]->front().split.file.inode)))
+          files[i].emplace();
       }
-      after = std::move(page.next);
-    } while (!after.empty());
+      has_failed = has_failed || !files[i];
+    };
+    co_await transfer::for_each(files.size(), kFilesAtOnce, divide);
+    std::vector<PlannedSplit> splits;
+    for (Result<std::vector<PlannedSplit>>& file : files) {
+      if (!file) co_await fail(std::move(file));
+      std::ranges::move(*file, std::back_inserter(splits));
+    }
     co_return splits;
   }
 
@@ -68,27 +82,54 @@ class SplitPlanner {
   static constexpr std::uint32_t kPage = 256;  // of layouts
   static constexpr std::size_t kFilesAtOnce = 16;
 
+  struct Input {
+    std::string path;
+    InodeId inode;
+  };
   struct Measured {
     Split::File file;
     FileMap map;
   };
 
-  // Spark and pyarrow leave out the same names, and writers use them for markers and unfinished output.
+  // Writers such as Spark use these names for markers and unfinished output.
   static bool is_input(const FileInfo& info, const std::string& top) {
     const std::string path = info.path.substr(top == "/" ? 0 : top.size());
     return info.type == FileType::file && info.special == bus::SpecialFile::none && !path.contains("/.") &&
            !path.contains("/_");
   }
 
+  Task<std::vector<Input>> list_inputs(std::string top) {
+    std::vector<Input> inputs;
+    std::string after;
+    do {
+      bus::ListTree::Reply page = co_await filesystem_.tree_page(top, after);
+      for (bus::ListTree::Entry& entry : page.entries) {
+        if (is_input(entry.info, top)) inputs.push_back({std::move(entry.info.path), entry.info.inode});
+      }
+      if (inputs.size() > kSplitsMax)
+        co_await fail(Code::too_large, "{}: one call divides at most {} files", top, kSplitsMax);
+      after = std::move(page.next);
+    } while (!after.empty());
+    co_return inputs;
+  }
+
+  // A later plan must begin before an unfinished last line, or it might have no split that could deliver it.
+  Task<std::uint64_t> end_of_lines(Split::File file) {
+    SplitReader reader(filesystem_, {file, SplitUnit::lines, file.size, file.size});
+    co_await reader.open();
+    co_return file.size - (co_await reader.read_line_start()).size();
+  }
+
   FileMap map_of(const bus::MountLook::Reply& found) const {
     return {filesystem_.chunk_size(), found.gaps, found.begin, found.expired_gaps};
   }
 
-  Task<Measured> measure(std::string path) {
+  Task<Measured> measure(std::string path, InodeId inode) {
     VersionReader version(filesystem_, path);
-    bus::MountLook ask{.path = path, .wants = bus::MountLook::kGaps};
+    bus::MountLook ask{.inode = inode, .path = inode.value == 0 ? path : "", .wants = bus::MountLook::kGaps};
     co_await version.open(std::move(ask), VersionReader::Use::attributes);
     const bus::MountLook::Reply& found = version.found();
+    if (found.record.links == 0) co_await fail(Code::not_found, "{} was removed", path);
     if (found.record.type != FileType::file || found.record.special != bus::SpecialFile::none)
       co_await fail(Code::conflict, "{} was replaced while it was being divided into splits", path);
     if (!found.writes.known)
@@ -102,7 +143,7 @@ class SplitPlanner {
                      .size = found.record.size,
                      .synced = found.record.size,
                      .appends = found.record.appends,
-                     .may_grow = found.record.appends || found.writes.being_written};
+                     .may_grow = (found.record.appends && !found.record.read_only) || found.writes.being_written};
     if (file.appends) co_await include_unsynced(&file, &version);
     FileMap map = map_of(version.found());
     file.first = map.shown_size(map.begin());

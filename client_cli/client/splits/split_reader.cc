@@ -46,8 +46,8 @@ Task<std::optional<Record>> SplitReader::next_lines() {
   const bool is_last = split_.end == split_.file.size;
   while (at_ < split_.end) {
     if (line_->size() > kLineMax)
-      co_await fail(Code::too_large, "the line at offset {} of {} is longer than {} bytes", at_, split_.file.path,
-                    kLineMax);
+      co_await fail(Code::too_large, "the line that contains offset {} of {} is longer than {} bytes", at_,
+                    split_.file.path, kLineMax);
     const Bytes batch = co_await read_confirmed(at_, split_.end);
     const std::uint64_t offset = at_ - line_->size();
     at_ += batch.size();

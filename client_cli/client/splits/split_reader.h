@@ -27,14 +27,14 @@ class SplitReader {
   Task<> open();
   // Returns the next record, block of whole lines or block of bytes, and nothing at the end.
   Task<std::optional<Record>> next();
+  // Returns the part of the first line that lies before the range.
+  Task<std::string> read_line_start();
 
  private:
   Task<std::optional<Record>> next_bytes();
   Task<std::optional<Record>> next_lines();
   Task<std::optional<Record>> next_record();
 
-  // Returns the part of the first line that lies before the range.
-  Task<std::string> read_line_start();
   // Returns an offset from which a RecordReader finds every record of the split, and none inside another.
   Task<std::uint64_t> find_record_start();
   Result<> check_border_in(const Record& record) const;

@@ -119,9 +119,9 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   Result<> room = check_growth(update.names, op.inode, inode->size, length);
   if (!room) return refusal(std::move(room).error());
   update.chunks.cut(cut, rest);
-  // Chunks beyond the logged size have content too, although it was never synced.
-  const bool loses_content =
-      update.drop_chunks(op.inode, first) > 0 && !inode->appends && update.tables.level >= kLevelOfRangeCalls;
+  // Readers may have seen bytes beyond the logged size, above all in a log.
+  const bool may_lose_bytes = update.drop_chunks(op.inode, first) > 0 || (inode->appends && last && !last->sealed);
+  const bool loses_content = may_lose_bytes && update.tables.level >= kLevelOfUnsyncedRevisions;
   inode->chunks = update.chunks.end(op.inode);
   // The time of the restore would make the file seem newer than its copy in a mirror.
   const bool is_repeated = is_repeated_after_restore(update.state, op);

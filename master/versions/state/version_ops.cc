@@ -52,13 +52,16 @@ Decision apply_op(StateUpdate& update, const ClaimFileOp& op) {
     if (closed != nullptr && closed->appends) update.tables.claims.end_rewrite(ask.inode);
     return {};
   }
-  if (Result<> file = update.state.check_changeable_file(ask.inode); !file) return refusal(std::move(file).error());
+  if (Result<> there = update.state.check_changeable_file(ask.inode); !there) return refusal(std::move(there).error());
   if (ask.opening && count_live_names(update.names, ask.inode) == 0)
     return refusal(Code::not_found, fmt::format("file {} was removed", ask.inode));
   if (!update.tables.claims.hold(ask.inode, ask.writer, update.now))
     return refusal(Code::too_large, fmt::format("{} files are being written, which is the limit", WriteClaims::kMax));
   update.arrivals().note_claims_changed(ask.inode);
-  const bool covers_bytes = ask.from < update.names.inode(ask.inode)->size;
+  const Inode& file = *update.names.inode(ask.inode);
+  const bool covers_unsynced_appends =
+      ask.from == 0 && file.appends && file.chunks > 0 && update.tables.level >= kLevelOfUnsyncedRevisions;
+  const bool covers_bytes = ask.from < file.size || covers_unsynced_appends;
   // A claim from the start also covers the bytes that an empty file gets while it lasts.
   if ((covers_bytes || ask.from == 0) && update.tables.level >= kLevelOfClaimedChanges)
     update.tables.claims.permit_overwrites({ask.inode, ask.writer});
