@@ -80,6 +80,8 @@ class NodeTable {
 
   // {0} until set_root().
   InodeId root() const { return nodes_.at(kRootNode).record.inode; }
+  // The latest log epoch that the mount has heard of. It looks its root up again after each restore.
+  std::uint64_t epoch() const { return bus::epoch_of(nodes_.at(kRootNode).stamp); }
   void set_root(const InodeRecord& record, Stamp stamp);
   NodeId id_of(InodeId inode) const { return inode == root() ? kRootNode : inode.value; }
 

@@ -393,7 +393,7 @@ Task<> Volume::sync(HandleId handle, bool data_only) {
   const std::uint64_t covered = shared.accepted_writes;
   shared.file.end_write();
   shared.file.indexed_writes().note_call(handle);
-  const Result<> synced = co_await shared.file.commit(data_only ? File::Commit::data : File::Commit::all).outcome();
+  const Result<> synced = co_await shared.file.confirm(data_only ? File::Commit::data : File::Commit::all).outcome();
   co_await reported(&shared, handle, synced ? open->check() : synced);
   if (covered != shared.accepted_writes) co_return;
   shared.unconfirmed.note_synced(shared.file.failures());
@@ -407,7 +407,7 @@ Task<> Volume::flush(HandleId handle, std::uint64_t owner) {
   if (open->shared->locks.held().has_owner(owner)) {
     co_await detached(parts_->group, commit_and_unlock(open->shared, handle, owner));
   } else if (open->writes) {
-    co_await open->shared->file.commit(File::Commit::flushing);
+    co_await open->shared->file.confirm(File::Commit::flushing);
   }
   if (!open->writes) co_return;
   co_await open->check();

@@ -136,6 +136,7 @@ bool File::may_lack_room() const {
 }
 
 void File::note_written() {
+  if (written_epoch_ == 0) written_epoch_ = bus::epoch_of(node_.stamp);
   if (view_.record().pack.value != 0) services_.connection.packs.note_changed(view_.record().size);
   if (view_.record().watched) claim_.keep();
   pending_.touch(services_.connection.time_ns());
@@ -166,6 +167,11 @@ Task<bool> File::share(InodeId source, std::uint64_t offset, std::uint64_t size)
 
 Task<> File::commit(Commit what) {
   if (!clean()) co_await in_turn(save(what));
+}
+
+Task<> File::confirm(Commit what) {
+  co_await commit(what);
+  if (written_epoch_ != 0 && written_epoch_ < services_.nodes.epoch()) co_await in_turn(check_after_restore());
 }
 
 Task<> File::announce_complete(Duration delay) {
@@ -247,6 +253,15 @@ Task<> File::check_epoch() {
   co_await packed_.check_epoch();
   co_await chunks_.check_epoch(bus::epoch_of(node_.stamp));
   co_await appends_.check_epoch(bus::epoch_of(node_.stamp));
+}
+
+Task<> File::check_after_restore() {
+  const std::uint64_t epoch = services_.nodes.epoch();
+  Result<> kept = co_await view_.refresh().outcome();
+  if (kept) kept = co_await check_epoch().outcome();
+  written_epoch_ = epoch;
+  note_result(kept);
+  co_await std::move(kept);
 }
 
 Task<> File::try_save(Commit what) {

@@ -62,6 +62,8 @@ class File {
     closing,   // also causes a file.complete event, if the file has changed since the last one
   };
   Task<> commit(Commit what);
+  // commit() for fsync(2) and close(2). It also fails if a restore has lost writes that were committed earlier.
+  Task<> confirm(Commit what);
   // Whether commit() has nothing to do.
   bool clean() const;
   // Sends what is unsent after this time at the latest, without syncing it.
@@ -107,6 +109,7 @@ class File {
   Task<> try_save(Commit what);
   Task<> save_appends();
   Task<> check_epoch();
+  Task<> check_after_restore();
   using Send = ChunkWrites::Send;
   Task<> send_dirty(Send what);
   void note_unreported(ChunkWrites::Synced synced);
@@ -144,6 +147,7 @@ class File {
   bool changed_by_user_ = false;  // pending_ has more than the mtime of a write
   bool incomplete_ = false, only_created_ = false;
   bool abandoned_ = false;
+  std::uint64_t written_epoch_ = 0;  // in which the file had this mount's writes; 0: there are none
   std::uint64_t failures_ = 0;
   std::uint64_t last_refusal_ = 0;  // a value of failures_
   Error failure_;

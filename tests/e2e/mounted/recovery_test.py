@@ -31,7 +31,7 @@ class Recovery(ClusterTest):
         cluster = self.cluster
         cluster.wait_voters(3)
         mount = self.enterContext(mounts.Mount(cluster, options="timeout=60s"))
-        old, copied = (os.open(f"{mount.path}/{name}", APPEND) for name in ("old", "copied"))
+        old, copied, idle = (os.open(f"{mount.path}/{name}", APPEND) for name in ("old", "copied", "idle"))
         files = {"log": os.open(f"{mount.path}/log", APPEND),
                  "image": os.open(f"{mount.path}/image", os.O_WRONLY | os.O_CREAT)}
         cluster.make_leader(cluster.master)
@@ -40,7 +40,7 @@ class Recovery(ClusterTest):
 
         cluster.cli("snapshot", "create", "/copied", "s")  # so the next appends go to a copy of the chunk
         files["new"] = os.open(f"{mount.path}/new", APPEND)
-        for descriptor in 2 * [old, copied, *files.values()]:
+        for descriptor in 2 * [old, copied, idle, *files.values()]:
             append(descriptor, bytes(MIB))
         for master in cluster.other_masters:
             master.kill()
@@ -69,6 +69,8 @@ class Recovery(ClusterTest):
         append(old, b"recovered\n")
         os.close(old)
         self.assertRegex(cluster.cli("cat", "/old").stdout, b"^(after the loss\n)?recovered\n$")
+        # The same holds for a descriptor that has nothing left to send.
+        self.assertEqual(errno_of_close(idle), errno.EIO)
 
 
 if __name__ == "__main__":
