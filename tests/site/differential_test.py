@@ -239,14 +239,13 @@ class Lane:
 
         log = self.random.choice(self.files)
         self.replace(log, b"start")
-        data = self.random.randbytes(CHUNK + 2 * MIB)
-        version = Version(log.data + data, len(log.data), appended=True)
-        with self.change("append", self.with_handles, log, version) as interface, interface.open(log.path, "ab") as end:
-            for start in range(0, len(data), 700_000):
-                end.write(data[start:start + 700_000])
+        for _ in range(5):
+            before_gap, data = len(log.data), self.random.randbytes(CHUNK // 5 + MIB)
+            with self.change("append", [self.cli], log, Version(log.data + data, len(log.data), appended=True)):
+                self.cli.append(log.path, data)
         assert self.python.client.stat(log.path).size > len(log.data), f"{log.path} has no gap"
         compare_everywhere(log)
-        self.punch(log, (CHUNK - MIB, MIB + 100))
+        self.punch(log, (before_gap - 100, MIB))
         compare_everywhere(log)
         copy = self.copy_range(log, whole=True)
         second = self.copy_range(copy, whole=True)

@@ -125,8 +125,11 @@ Task<> MountScenario::end(TaskGroup& tasks) {
 std::string MountScenario::counts() const {
   std::uint64_t calls = 0;
   for (const PrivateTree& tree : trees_) calls += tree.calls_checked();
-  return fmt::format("mount: {} statuses, {} records, {} increments, {} opens and {} cached items checked;{}", calls,
-                     log_.records(), counters_.increments(), documents_.reads(), cached_items_, faults_.counts());
+  int changes = 0;
+  for (const Images& images : images_) changes += images.changes();
+  return fmt::format(
+      "mount: {} statuses, {} records, {} increments, {} opens, {} changes of images and {} cached items checked;{}",
+      calls, log_.records(), counters_.increments(), documents_.reads(), changes, cached_items_, faults_.counts());
 }
 
 Task<> MountScenario::set_up() {

@@ -25,6 +25,7 @@ Task<> Images::round(MountProcess& process) {
   const OpenFile file = co_await process.calls.open(image.path, Access::create);
   for (std::uint64_t calls = random_.between(1, 5); calls > 0; --calls) {
     co_await change(process, *file, image);
+    ++changes_;
     const std::uint64_t offset = random_.below(image.content.size() + 1);
     compare(fmt::format("{} (open) from {}", image.path, offset), co_await file->read(offset, 2 * kBlock),
             std::string_view(image.content).substr(offset, 2 * kBlock));

@@ -20,6 +20,7 @@ class Images {
   Task<> recover(MountProcess& process);
   Task<> check_all(MountProcess& process);
   Task<> check_from_outside();
+  int changes() const { return changes_; }
 
  private:
   struct Image {
@@ -44,7 +45,7 @@ class Images {
   const int mount_;
   Random random_;
   std::array<Image, 3> images_;
-  int created_ = 0;
+  int created_ = 0, changes_ = 0;
   Semaphore turn_{1};
 };
 
