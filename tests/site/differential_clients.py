@@ -127,7 +127,7 @@ class Fsspec:
         assert listed[path] == size, f"fsspec lists {listed[path]} bytes for {path}, which has {size}"
         with self._fs.open(path, "rb") as file:
             file.seek(size // 2)
-            return self._fs.cat_file(path, 0, size // 2) + file.read()
+            return bytes(self._fs.cat_file(path, 0, size // 2) + file.read())
 
 
 class Directory:

@@ -21,7 +21,8 @@ from random import Random
 import site_test  # noqa: F401; first, because it sets the search paths
 import gfs
 from bare_site import Tally, run_isolated
-from differential_clients import KEEP_SIZE, PUNCH_HOLE, S3, ZERO_RANGE, Cli, Directory, Fsspec, Library, SnapshotS3, retry
+from differential_clients import (KEEP_SIZE, PUNCH_HOLE, S3, ZERO_RANGE, Cli, Directory, Fsspec, Library, SnapshotS3,
+                                  retry)
 from differential_model import ModelFile, Version, describe, difference
 from gateways import add_access_key, connect, secret_of
 from mirror_copies import connect_to_centre

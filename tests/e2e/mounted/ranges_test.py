@@ -148,7 +148,8 @@ class Ranges(ClusterTest):
         self.assertEqual((refusal.exception.errno, (self.top / "limited/copy").stat().st_size), (errno.EDQUOT, 0))
 
         (self.top / "limited/copy").write_bytes(b"kept")
-        self.assertRaises(subprocess.CalledProcessError, fallocate, "--zero-range", self.top / "limited/copy", 0, 3 * MIB)
+        with self.assertRaises(subprocess.CalledProcessError):
+            fallocate("--zero-range", self.top / "limited/copy", 0, 3 * MIB)
         self.assertEqual((self.top / "limited/copy").read_bytes(), b"kept")
 
 
