@@ -159,6 +159,8 @@ class ChangingRequests:
             "master.set_size": self.by_inode(size=1 << 24, has_from=True, complete=True),
             "master.truncate": self.by_path(size=1),
             "master.truncate_inode": self.by_inode(size=1) + self.by_inode(size=1, nameless=True),
+            "master.share_chunks": [{"source": source, "target": target, "size": 64 << 20}
+                                    for source, target in itertools.permutations(self.files[:8], 2)],
             "master.claim_file": self.by_inode(writer=1, **{"from": 0}),
             "master.drop_file": self.by_inode(),
             "master.rename": itertools.chain(
@@ -277,6 +279,8 @@ class ChangingRequests:
             kind = "chunk.write"
         for member in layout["members"]:
             self.client.attempt(kind, body, member["control"], JUNK if "crcs" in body else b"", request)
+            if kind == "chunk.write":
+                self.client.attempt(kind, {**body, "punch": True}, member["control"])
 
     def push(self, layout, body):
         first, *others = layout["members"]
