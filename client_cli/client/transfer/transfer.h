@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client_cli/client/io/open_file.h"
+#include "client_cli/client/io/sparse_reader.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/local/local_files.h"
 #include "client_cli/client/transfer/target/target.h"
@@ -9,31 +10,7 @@
 
 namespace gfs::transfer {
 
-// Reads a file of the cluster from front to back, and reports its holes instead of reading them. Zeros that were written
-// are data, because they may be part of a record. One thread.
-class SparseReader {
- public:
-  // Starts at the first byte that the file keeps.
-  explicit SparseReader(client::File& file);
-
-  // A piece has either a hole or bytes, and neither at the end.
-  struct Piece {
-    std::uint64_t hole = 0;
-    Bytes bytes;
-    std::uint64_t size() const { return hole + bytes.size(); }
-  };
-  Task<Piece> next();
-
- private:
-  Task<Piece> skip_to(std::uint64_t end);
-  // How much of `rest_` precedes the first block of zeros that may be a hole.
-  std::uint64_t bytes_before_zeros() const;
-
-  client::OpenFile& file_;
-  std::uint64_t at_;
-  Bytes rest_;              // read from `at_` on, and not returned yet
-  std::uint64_t data_end_;  // there is no hole before this offset
-};
+using client::SparseReader;
 
 // A part of a file that no replica has intact.
 struct Lost {
