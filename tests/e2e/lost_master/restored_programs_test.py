@@ -1,6 +1,7 @@
 """Writers, workers, databases and a fetch continue after the restore of an old backup."""
 
 import contextlib
+import errno
 import os
 import re
 import shutil
@@ -335,11 +336,15 @@ class RestoredPrograms(RestoreTest):
     @unittest.skipIf(mounts.why_not(), "needs FUSE")
     def test_closing_a_file_whose_content_was_lost_gives_no_job(self):
         with mounts.Mount(self.cluster) as mount:
-            with open(f"{mount.path}/lost", "wb", buffering=0) as file:
-                self.back_up()
-                file.write(b"content")
-                os.fsync(file)
-                self.restore()
+            file = os.open(f"{mount.path}/lost", os.O_WRONLY | os.O_CREAT)
+            self.back_up()
+            os.write(file, b"content")
+            os.fsync(file)
+            self.restore()
+            try:
+                os.close(file)
+            except OSError as error:  # if the mount has already heard of the restore
+                self.assertEqual(error.errno, errno.EIO)
             time.sleep(5)
         self.put("/whole", "content")
         self.assertEqual(self.cluster.cli("consume", "/", "-n", "1").stdout, b"/whole\n")
