@@ -79,7 +79,10 @@ Task<> JournalMarker::send(ServerId server) {
     const bus::Peer peer = bus::Peer::on(servers_.find(server)->route);
     if (servers_.find(server)->registered()) {
       const auto sent = co_await endpoint_.call(peer, std::move(ask)).outcome();
-      if (sent || sent.error().code == Code::unknown_kind) continue;
+      if (sent || sent.error().code == Code::unknown_kind) {
+        co_await endpoint_.executor().sleep(std::chrono::milliseconds(bus::MarkJournals::kCollectedMs));
+        continue;
+      }
     }
     std::map<Key, Mark>& later = unsent_.at(server);
     later.merge(marks);

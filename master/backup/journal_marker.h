@@ -3,6 +3,8 @@
 // A packed database gets its own chunk when its journal is written, or when it appears beside one. A restore would
 // otherwise put its old content beside the newest journal.
 //
+// A server gets the first mark immediately, and those that follow within bus::MarkJournals::kCollectedMs in one request.
+//
 // No client waits for this. Owned by Leadership; lives on its loop.
 #pragma once
 
