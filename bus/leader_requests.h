@@ -1,7 +1,7 @@
 // LeaderRequests: the requests that a node serves only while it leads its group.
 //
 // It holds their handlers, cancels running requests when the leadership ends, and delays replies while the node is not
-// sure that it still leads.
+// sure that it still leads, or while they must not show a change yet.
 //
 // Owned by Endpoint.
 #pragma once
@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <vector>
 
 #include "bus/deadlines.h"
 #include "bus/handler.h"
@@ -54,6 +55,13 @@ class LeaderRequests {
   // The node still led at this time, which is enough for the requests that had arrived by then.
   void confirm(Instant at);
 
+  // No reply that is ready from now on is sent before resume(), whether or not the node is sure that it leads.
+  void hold() { is_held_ = true; }
+  void resume();
+  bool is_held() const { return is_held_; }
+  // Postpones other output until resume(). It is dropped if the leadership ends first.
+  void after_hold(std::function<void()> send) { held_output_.push_back(std::move(send)); }
+
   // For Endpoint.
   bool leads() const { return leads_; }
   void add(std::string_view kind, Handler handler) { handlers_[std::string(kind)] = std::move(handler); }
@@ -72,11 +80,12 @@ class LeaderRequests {
   std::function<bool()> unsure_;
   Guard guard_;
 
-  bool leads_ = false;
+  bool leads_ = false, is_held_ = false;
   std::optional<Instant> confirmed_;
   std::unordered_map<std::string, Handler> handlers_;
   std::map<std::uint64_t, Running> running_;  // by task
-  std::deque<Reply> delayed_;
+  std::deque<Reply> delayed_, held_;
+  std::vector<std::function<void()>> held_output_;
 };
 
 }  // namespace gfs::bus

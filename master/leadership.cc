@@ -136,7 +136,7 @@ Leadership::Leadership(Replica& replica, bus::Bus* gossip, std::function<void(Er
       outlook_({state_, servers_, collector_.tally(), repair_.planner().clock(),
                 [this](ChunkHandle pack) { return compactor_.dead_bytes(pack); }, settings_.replicas}),
       mounts_(state_, journal_, servers_, outlook_, layout_, layouts_, open_packs_, open_inodes_, versions_.holds(),
-              executor_, {settings_.replicas, to_ms(settings_.trash)}),
+              subtree_leases_, executor_, {settings_.replicas, to_ms(settings_.trash)}),
       operations_(state_, journal_, servers_, layout_.placer, repair_, balance_, decisions_, census_, outlook_),
       admin_(state_, servers_, replica.log, census_, layout_.activator, replica.checkpointer, collector_,
              replica.reserve, repair_, outlook_,
@@ -271,6 +271,7 @@ Leadership::~Leadership() {
   endpoint_.set_progress_check({});
   state_.stop_clock();
   state_.on_attach({});
+  state_.watch(nullptr);
 }
 
 Result<> Leadership::check_serving() const {
@@ -379,7 +380,9 @@ void Leadership::start(Addresses addresses) {
     layout_.freezer.note_opened(directory, inode);
     expiry_.note_attached(directory, inode);
   });
+  state_.watch(&subtree_leases_);
   serve();
+  subtree_leases_.start();
   if (gossip_bus_ != nullptr) join_gossip(addresses_);
   note_host({});
   replica_.following->set_led(true);

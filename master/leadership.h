@@ -161,6 +161,7 @@ class Leadership {
   RepairLoop repair_;
   BalanceLoop balance_;
   SpaceOutlook outlook_;
+  SubtreeLeases subtree_leases_{state_, *replica_.group, open_inodes_, endpoint_};
   Mounts mounts_;
   OperationsService operations_;
   AdminService admin_;

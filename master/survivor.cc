@@ -47,6 +47,7 @@ Task<> Survivor::build_view() {
   auto view = std::make_unique<MasterState>(state_);
   view->observe(nullptr);
   view->on_attach({});
+  view->watch(nullptr);
   const std::uint64_t last = group_.last_index();
   for (std::uint64_t index = applied_.last() + 1; index <= last; ++index) {
     const std::string* entry = group_.unapplied(index);

@@ -105,6 +105,7 @@ bool Listing::offer(std::uint64_t position, const std::function<Status(Node&)>& 
     return take(listed);
   }
   Node& node = nodes.add({directory_, entry.name}, entry.record, page_.stamp);
+  nodes.confirm_name({directory_, entry.name}, node, page_.stamp);
   listed.status = describe(node);
   if (take(listed)) return true;
   nodes.forget(node.id, 1);

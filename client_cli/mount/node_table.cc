@@ -95,6 +95,12 @@ void NodeTable::set_name(const DirectoryEntry& name, Node& node) {
   if (!node.names.empty() && node.names.back()->first == name) return;
   remove_name(name);
   node.names.push_back(names_.emplace(name, node.id).first);
+  node.named = 0;
+}
+
+void NodeTable::confirm_name(const DirectoryEntry& name, Node& node, Stamp stamp) const {
+  if (node.names.size() == 1 && node.names.front()->first == name && !is_overtaken(name.directory, stamp))
+    node.named = std::max(node.named, stamp);
 }
 
 void NodeTable::remove_name(const DirectoryEntry& name) {

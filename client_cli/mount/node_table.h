@@ -55,6 +55,7 @@ struct Node {
   NodeId id = 0;
   InodeRecord record;
   Stamp stamp = 0;    // of the record
+  Stamp named = 0;    // the master has confirmed its only name at this stamp
   Instant expires{};  // the record is fresh until then
   Instant placed{};   // the record has had its position in a pack since then
   std::uint64_t lookups = 0;
@@ -98,6 +99,8 @@ class NodeTable {
   // Keeps the record if its inode is known, and the table has no newer one.
   void update(const InodeRecord& record, Stamp stamp);
   void set_name(const DirectoryEntry& name, Node& node);
+  // A reply with this stamp shows that the name refers to the node.
+  void confirm_name(const DirectoryEntry& name, Node& node, Stamp stamp) const;
   void remove_name(const DirectoryEntry& name);
   // Removes a name once the kernel has invalidated it, unless it is set again first. Until then, an open may still come
   // through that name, and must be able to check it.

@@ -127,6 +127,7 @@ Task<> Session::send(std::vector<Waiting>* batch) {
     ask.steps.push_back(one.step);
     ask.epochs.push_back(one.epoch);
   }
+  observer_.batch_begins(ask);
   const auto is_same_term = [this, &ask] { return ask.mount == description_.mount && ask.term == term_; };
   const Instant asked = connection_.now();  // not of a repeat, which is answered even after the locks are lost
   Result<bus::MountApply::Reply> reply = co_await connection_.ask_once(ask).outcome();
@@ -136,6 +137,7 @@ Task<> Session::send(std::vector<Waiting>* batch) {
   }
   if (reply && reply->results.size() == batch->size()) {
     if (is_same_term()) extend_lease(asked);
+    observer_.batch_applied(ask, *reply, asked);
     deliver(*batch, *reply, is_same_term());
     co_return;
   }

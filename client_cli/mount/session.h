@@ -30,6 +30,10 @@ class Session {
   class Observer {
    public:
     virtual ~Observer() = default;
+    // A batch is about to be sent. If batch_applied() does not follow, its outcome is unknown.
+    virtual void batch_begins(bus::MountApply& batch) = 0;
+    // Called before the steps' own calls. `asked`: when the batch was first sent.
+    virtual void batch_applied(const bus::MountApply& batch, const bus::MountApply::Reply& reply, Instant asked) = 0;
     // Called for each step that was applied, before its caller continues. `awaited`: the caller still waits.
     virtual void step_applied(const MountStep& step, const Applied& applied, bool awaited) = 0;
     // The step may have been applied or not.

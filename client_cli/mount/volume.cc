@@ -213,7 +213,8 @@ Task<Entry> Volume::lookup(NodeId directory, std::string name) {
   Parts& parts = *parts_;
   const DirectoryEntry entry = co_await parts.name_in(directory, std::move(name));
   bus::MountLook ask{.inode = entry.directory, .name = entry.name};
-  Result<bus::MountLook::Reply> answer = co_await parts.connection.ask(std::move(ask)).outcome();
+  Result<bus::MountLook::Reply> answer;
+  if (!parts.leased.is_missing(entry)) answer = co_await parts.leased.look(std::move(ask)).outcome();
   // The directory itself is gone. If the kernel came to it by a name, that name may lead to another one by now.
   if (!answer && !parts.nodes.find(directory)->names.empty()) answer = fail(as_stale(std::move(answer).error()));
   const bus::MountLook::Reply reply = co_await std::move(answer);
@@ -224,6 +225,7 @@ Task<Entry> Volume::lookup(NodeId directory, std::string name) {
     co_await fail(Code::not_found, "no such name");
   }
   Node& found = parts.nodes.add(entry, reply.record, reply.stamp);
+  parts.nodes.confirm_name(entry, found, reply.stamp);
   parts.expect_retry(entry, found.id);
   co_return Entry{parts.show(found), overtaken ? Duration::zero() : kCacheTime};
 }

@@ -161,18 +161,26 @@ Task<Status> Volume::change(NodeId node, StatusChange change, ThreadId thread) {
   co_return parts.show(*found);
 }
 
+Task<bus::MountLook::Reply> Volume::Parts::look_for_open(const Node* file, std::vector<DirectoryEntry> names,
+                                                         bool writes) {
+  if (!writes && !files.find(file->record.inode)) {
+    if (std::optional<bus::MountLook::Reply> known = leased.open(*file)) co_return *std::move(known);
+  }
+  bus::MountLook ask{.inode = file->record.inode, .names = std::move(names)};
+  ask.wants = bus::MountLook::kGaps | bus::MountLook::kLayout;
+  if (!MUTANT("mount_ignores_revision")) ask.wants |= bus::MountLook::kWriteState;
+  if (file->pages) ask.known_ctime_ns = file->pages->reported.ctime_ns;
+  co_return co_await leased.look(std::move(ask));
+}
+
 Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
   Parts& parts = *parts_;
   if (writes) co_await parts.check_writable();
   Node* found = co_await parts.node(node);
   const std::vector<DirectoryEntry> names = NodeTable::names_of(*found);
   if (names.empty()) co_await parts.check_names(node, names, 0, thread);  // this needs no answer from the master
-  bus::MountLook ask{.inode = found->record.inode, .names = names};
-  ask.wants = bus::MountLook::kGaps | bus::MountLook::kLayout;
-  if (!MUTANT("mount_ignores_revision")) ask.wants |= bus::MountLook::kWriteState;
-  if (found->pages) ask.known_ctime_ns = found->pages->reported.ctime_ns;
   const ContentVersion shown = ContentVersion::of(found->record);
-  Result<bus::MountLook::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
+  Result<bus::MountLook::Reply> reply = co_await parts.look_for_open(found, names, writes).outcome();
   if (!reply) co_await fail(as_stale(std::move(reply).error()));
   if (!names.empty()) co_await parts.check_names(node, names, reply->moved, thread);
   if (writes && reply->record.read_only) co_await fail(Code::read_only, "snapshots are read-only");
@@ -240,7 +248,12 @@ Task<HandleId> Volume::open_directory(NodeId node, ThreadId thread) {
   Node* found = co_await parts.node(node);
   bus::MountList ask = Listing::first_request(found->record.inode);
   const std::vector<DirectoryEntry> names = ask.names = NodeTable::names_of(*found);
-  Result<bus::MountList::Reply> reply = co_await parts.connection.ask(std::move(ask)).outcome();
+  Result<bus::MountList::Reply> reply;
+  if (std::optional<bus::MountList::Reply> known = parts.leased.open_directory(*found)) {
+    reply = *std::move(known);
+  } else {
+    reply = co_await parts.leased.list(std::move(ask)).outcome();
+  }
   if (node != kRootNode && (reply || reply.error().code == Code::not_found))
     co_await parts.check_names(node, names, reply ? reply->moved : UINT32_MAX, thread);
   if (!reply) co_await fail(std::move(reply));

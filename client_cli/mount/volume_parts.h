@@ -11,6 +11,7 @@
 
 #include "client_cli/mount/invalidator.h"
 #include "client_cli/mount/kernel_sizes.h"
+#include "client_cli/mount/leases/leased_cache.h"
 #include "client_cli/mount/listing.h"
 #include "client_cli/mount/padding_guard.h"
 #include "client_cli/mount/volume.h"
@@ -26,6 +27,8 @@ struct Volume::Parts final : Session::Observer {
   Task<DirectoryEntry> name_in(NodeId directory, std::string name);
   // Asks the master about a node, and keeps the record.
   Task<bus::MountLook::Reply> look(Node* node, std::uint32_t wants);
+  // Returns what an open needs to know, from the master or under a lease.
+  Task<bus::MountLook::Reply> look_for_open(const Node* file, std::vector<DirectoryEntry> names, bool writes);
   Status status_of(const Node& node) const;
   // The same for a reply to the kernel.
   Status show(Node& node, ThreadId thread = 0);
@@ -53,6 +56,10 @@ struct Volume::Parts final : Session::Observer {
   Task<> glance_at_root();
   Task<> refresh_root();
 
+  void batch_begins(bus::MountApply& batch) override { leased.batch_begins(batch); }
+  void batch_applied(const bus::MountApply& batch, const bus::MountApply::Reply& reply, Instant asked) override {
+    leased.batch_applied(batch, reply, asked);
+  }
   void step_applied(const MountStep& step, const Session::Applied& applied, bool awaited) override;
   void step_unknown(const MountStep& step) override { invalidator.step_unknown(step); }
   void record_arrived(const InodeRecord& record, Stamp stamp) override { nodes.update(record, stamp); }
@@ -66,6 +73,7 @@ struct Volume::Parts final : Session::Observer {
   NodeTable nodes;
   Session session;
   Services services;
+  LeasedCache leased{services, settings.nodes_max / 2};
   OpenFiles files;
   KernelSizes sizes{files, kernel};
   Invalidator invalidator;

@@ -79,6 +79,7 @@ Task<> EventService::run() {
 
 void EventService::publish(const bus::Event& event) {
   if (!endpoint_->bus().heard()) return;
+  if (endpoint_->leader().is_held()) return endpoint_->leader().after_hold([this, event] { publish(event); });
   const auto send = [&](std::string topic) {
     Result<> sent = endpoint_->publish(std::move(topic), bus::Notice{event});
     if (!sent) log::write_limited(log::Level::warn, "notice_not_sent", {{"why", sent.error().text()}});

@@ -288,7 +288,7 @@ Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> ExpiryService::st
     do {
       if (!holds[i] && holds[i].error().code != Code::conflict)
         log::write_limited(log::Level::warn, "expiry_waits", {{"why", holds[i].error().text()}});
-      stays = stays || !holds[i] || open_.contains(planned[i].inode);
+      stays = stays || !holds[i] || open_.holds(state_.names(), planned[i].inode);
       op->files.push_back(planned[i++]);
     } while (i < planned.size() && planned[i].follows);
     if (stays) op->files.resize(kept);
@@ -299,7 +299,9 @@ Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> ExpiryService::st
 Task<> ExpiryService::scan(InodeId holder, Tree* tree) {
   const Instant start = executor_.now();
   const WallMs now = journal_.now();
-  const auto is_held = [this](InodeId file) { return open_.contains(file) || !barrier_.is_reachable(file); };
+  const auto is_held = [this](InodeId file) {
+    return open_.holds(state_.names(), file) || !barrier_.is_reachable(file);
+  };
   ExpiryQueue queue(state_, is_held, holder, std::max(kQueuedInAll / rules_.size(), kQueuedMin), now);
   const auto add = [&](InodeId file) {
     queue.add_file(file, now);

@@ -10,21 +10,32 @@
 
 #include "base/id.h"
 #include "base/runtime/executor.h"
+#include "master/namespace/namespace.h"
 
 namespace gfs::master {
 
 class OpenInodes {
  public:
   static constexpr std::size_t kMax = 1 << 17;
+  // A mount reports a file that stays open before this time is over.
+  static constexpr Duration kJustOpened = 5s;
 
   explicit OpenInodes(Executor& executor) : executor_(executor) {}
 
+  // Holding a directory holds the files below it.
   void hold(InodeId file, Duration time, bool written = false) {
     Instant& until = until_.size() >= kMax && !until_.contains(file) ? overflowed_until_ : until_[file];
     until = std::max(until, executor_.now() + time);
     if (written && contains(file)) written_until_[file] = executor_.now() + time;
   }
   bool contains(InodeId file) const { return until_.contains(file); }
+  bool holds(const Namespace& names, InodeId file) const {
+    if (until_.empty() || names.inode(file) == nullptr) return contains(file);
+    for (InodeId at = file; at.value != 0; at = names.inode(names.main_name(at))->parent) {
+      if (contains(at)) return true;
+    }
+    return false;
+  }
   // Whether it has a writer that has not claimed it.
   bool is_written(InodeId file) const { return written_until_.contains(file); }
   // False while there are open files that did not fit. Nothing may expire then.

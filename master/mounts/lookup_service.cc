@@ -17,8 +17,6 @@ namespace {
 
 constexpr std::uint32_t kListedMax = 1000;
 constexpr std::uint32_t kFirstChunks = 16;
-// A mount reports a file that stays open before this time is over.
-constexpr Duration kJustOpened = 5s;
 
 }  // namespace
 
@@ -39,8 +37,9 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.moved = co_await moved_names(ask.path.empty() ? ask.inode : found, ask.names, limit);
   reply.wall_ms = executor_.wall_now();
   reply.writable = (caller.role & bus::kWriters) != 0 && state_.has_level(kLevelOfMounts);
+  reply.lease = leases_.grant(ask.lease, ask.name.empty() ? found : ask.inode, limit_of(caller), executor_.now());
   if (found.value == 0) co_return reply;
-  if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, kJustOpened);
+  if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, OpenInodes::kJustOpened);
   reply.record = record_of(state_, found);
   reply.takes_punches = (ask.wants & bus::MountLook::kGaps) != 0 && state_.has_level(kLevelOfRangeCalls) &&
                         std::ranges::none_of(servers_.all(), [](const auto& one) {
@@ -79,6 +78,7 @@ Task<bus::MountList::Reply> LookupService::list(bus::MountList ask, bus::Caller 
     if (!reply.more) reply.entries.push_back({std::string(name), record_of(state_, inode)});
     return !reply.more;
   });
+  reply.lease = leases_.grant(ask.lease, ask.directory, limit, executor_.now());
   co_return reply;
 }
 

@@ -7,6 +7,7 @@
 #include "bus/messages/client/mount.h"
 #include "master/expiry/open_inodes.h"
 #include "master/layout/layout_service.h"
+#include "master/mounts/subtree_leases.h"
 #include "master/space/space_outlook.h"
 #include "master/versions/read_holds.h"
 
@@ -16,13 +17,14 @@ class LookupService {
  public:
   // `replicas`: the cluster's default.
   LookupService(const MasterState& state, const ServerTable& servers, SpaceOutlook& space, LayoutService& layouts,
-                OpenInodes& open, ReadHolds& reads, Executor& executor, std::uint32_t replicas)
+                OpenInodes& open, ReadHolds& reads, SubtreeLeases& leases, Executor& executor, std::uint32_t replicas)
       : state_(state),
         servers_(servers),
         space_(space),
         layouts_(layouts),
         open_(open),
         reads_(reads),
+        leases_(leases),
         executor_(executor),
         replicas_(replicas) {}
 
@@ -49,6 +51,7 @@ class LookupService {
   LayoutService& layouts_;
   OpenInodes& open_;
   ReadHolds& reads_;
+  SubtreeLeases& leases_;
   Executor& executor_;
   const std::uint32_t replicas_;
 };

@@ -11,13 +11,13 @@ namespace gfs::master {
 
 struct Mounts {
   Mounts(const MasterState& state, Journal& journal, const ServerTable& servers, SpaceOutlook& space, Layout& layout,
-         LayoutService& layouts, OpenPacks& packs, OpenInodes& open, ReadHolds& reads, Executor& executor,
-         PackService::Defaults defaults)
+         LayoutService& layouts, OpenPacks& packs, OpenInodes& open, ReadHolds& reads, SubtreeLeases& subtrees,
+         Executor& executor, PackService::Defaults defaults)
       : leases(state, executor),
         fence(state, journal, layout, leases, executor),
-        lookups(state, servers, space, layouts, open, reads, executor, defaults.replicas),
+        lookups(state, servers, space, layouts, open, reads, subtrees, executor, defaults.replicas),
         locks(state, leases, fence, executor),
-        sessions(state, journal, servers, packs, leases, fence, executor, defaults) {}
+        sessions(state, journal, servers, packs, leases, subtrees, fence, executor, defaults) {}
 
   void serve(bus::Endpoint& endpoint) {
     leases.start();

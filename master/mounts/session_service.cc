@@ -95,6 +95,7 @@ Task<bus::Done> SessionService::close(bus::MountClose ask, bus::Caller caller) {
 }
 
 Task<bus::MountApply::Reply> SessionService::apply(bus::MountApply ask, bus::Caller caller) {
+  const Instant arrived = executor_.now();
   MountBatchOp op{ask.mount,           ask.term,         ask.number,         {},
                   key_name_of(caller), limit_of(caller), defaults_.replicas, defaults_.trash};
   (void)co_await state_.mounts().find(ask.mount, op.key);
@@ -113,6 +114,11 @@ Task<bus::MountApply::Reply> SessionService::apply(bus::MountApply ask, bus::Cal
   reply.results = decision.batch->results;
   reply.records = records_of(ask.steps, reply.results, limit_of(caller));
   for (bus::InodeRecord& record : reply.records) add_room(record, state_, servers_, executor_.now());
+  if (!ask.steps.empty()) {
+    const bus::MountStep& last = ask.steps.back();
+    const InodeId place = last.entry.directory.value != 0 ? last.entry.directory : last.inode;
+    reply.lease = subtrees_.grant(ask.lease, place, limit_of(caller), arrived);
+  }
   bool locks = false;
   for (std::size_t i = 0; i < std::min(ask.steps.size(), reply.results.size()); ++i) {
     const bus::MountStep& step = ask.steps[i];

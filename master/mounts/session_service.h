@@ -8,6 +8,7 @@
 #include "base/monitoring/sheet.h"
 #include "bus/endpoint.h"
 #include "master/mounts/lock_fence.h"
+#include "master/mounts/subtree_leases.h"
 #include "master/packs/open_packs.h"
 
 namespace gfs::master {
@@ -15,12 +16,14 @@ namespace gfs::master {
 class SessionService {
  public:
   SessionService(const MasterState& state, Journal& journal, const ServerTable& servers, OpenPacks& packs,
-                 MountLeases& leases, LockFence& fence, Executor& executor, PackService::Defaults defaults)
+                 MountLeases& leases, SubtreeLeases& subtrees, LockFence& fence, Executor& executor,
+                 PackService::Defaults defaults)
       : state_(state),
         journal_(journal),
         servers_(servers),
         packs_(packs),
         leases_(leases),
+        subtrees_(subtrees),
         fence_(fence),
         executor_(executor),
         defaults_(defaults) {}
@@ -51,6 +54,7 @@ class SessionService {
   const ServerTable& servers_;
   OpenPacks& packs_;
   MountLeases& leases_;
+  SubtreeLeases& subtrees_;
   LockFence& fence_;
   Executor& executor_;
   const PackService::Defaults defaults_;

@@ -237,6 +237,7 @@ void Namespace::insert(const Place& place, InodeId id, WallMs now) {
 
 void Namespace::detach(const Place& place, InodeId id, WallMs now) {
   announce_change(id);
+  notify(&NamespaceObserver::before_detach, id);
   const bool named = entries_.erase(place.parent, place.name, placed());
   CHECK(named, "only an existing entry is removed");
   inodes_.change(id)->parent = {};

@@ -64,6 +64,8 @@ class NamespaceObserver {
   virtual ~NamespaceObserver() = default;
   // The inode is about to change, to lose its name, or to be deleted. The observer may add inodes and entries.
   virtual void before_change(InodeId id) = 0;
+  // The entry is about to leave its directory, with everything below it.
+  virtual void before_detach(InodeId name) = 0;
   // The inode, which has no name, is about to get one in this directory.
   virtual void before_attach(InodeId directory, InodeId id) = 0;
 

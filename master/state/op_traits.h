@@ -74,6 +74,8 @@ inline constexpr std::uint32_t kLevelOfRangeCalls = 9;
 inline constexpr std::uint32_t kLevelOfUnsyncedRevisions = 9;
 // The log level that has expected sources, services and alarms, and that records alerts about each of them.
 inline constexpr std::uint32_t kLevelOfWorkRecords = 9;
+// Every master of the group waits for the subtree leases of the leader before it.
+inline constexpr std::uint32_t kLevelOfSubtreeLeases = 9;
 
 struct OpTraits {
   std::string_view name;  // in `log dump` and in metrics

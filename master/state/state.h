@@ -38,6 +38,19 @@ class StateObserver {
   virtual void after(const Op& op, const Decision& decision, std::vector<bus::Event> drafts) = 0;
 };
 
+// Hears, during apply(), of each change that an open, a lookup or a listing could show. `mount` is the session whose batch
+// is being applied, or 0.
+class ChangeWatcher {
+ public:
+  virtual ~ChangeWatcher() = default;
+  // The attributes, the content or the entries of the inode change. It still has the names that it had before.
+  virtual void before_change(InodeId inode, std::uint64_t mount) = 0;
+  // The directory is about to be moved or removed, with everything below it.
+  virtual void before_detach(InodeId directory, std::uint64_t mount) = 0;
+  // An expiry rule may begin to apply to the inode, and to everything below it.
+  virtual void before_expiring(InodeId inode) = 0;
+};
+
 class MasterState {
  public:
   static constexpr std::size_t kDroppedMax = 4096;
@@ -132,6 +145,9 @@ class MasterState {
   // part of the state.
   using Attached = std::function<void(InodeId directory, InodeId inode)>;
   void on_attach(Attached attached) { attached_ = std::move(attached); }
+  // The same for a watcher; nullptr for none.
+  void watch(ChangeWatcher* watcher) { watcher_ = watcher; }
+  ChangeWatcher* watcher() const { return watcher_; }
   // The same for each change that a quota refuses, also before it reaches the log.
   void on_quota_refusal(DirectoryPolicies::Refused refused) {
     tables_.names.policies().on_refusal = std::move(refused);
@@ -171,6 +187,7 @@ class MasterState {
   std::vector<DroppedChunk> dropped_;
   StateObserver* observer_ = nullptr;
   Attached attached_;
+  ChangeWatcher* watcher_ = nullptr;
 };
 
 }  // namespace gfs::master

@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "bus/messages/client/object.h"
 #include "master/deletion/state/areas.h"
+#include "master/expiry/state/expirable.h"
 #include "master/expiry/state/write_order.h"
 #include "master/namespace/rules.h"
 #include "master/namespace/tree_copy.h"
@@ -14,7 +15,12 @@
 
 namespace gfs::master {
 
+void StateUpdate::report_change(InodeId id) const {
+  if (state.watcher() != nullptr) state.watcher()->before_change(id, mount);
+}
+
 void StateUpdate::before_change(InodeId id) {
+  report_change(id);
   if (names.pending_copy()) StepwiseCopy(names, chunks).preserve(id);
 }
 
@@ -85,6 +91,7 @@ void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwrit
 
 void StateUpdate::note_content(InodeId file, Content change) {
   if (tables.level < kLevelOfVersions) return;
+  report_change(file);
   Inode* inode = names.inodes().change(file);
   if (change == Content::rewritten) {
     inode->revision = inode->revision % Inode::kRevisionMax + 1;
@@ -221,7 +228,14 @@ void StateUpdate::abandon_copy() {
   for (const InodeId gone : files) (void)drop_chunks(gone, 0);
 }
 
+void StateUpdate::before_detach(InodeId name) {
+  if (state.watcher() != nullptr && names.inode(name)->type == FileType::directory)
+    state.watcher()->before_detach(name, mount);
+}
+
 void StateUpdate::before_attach(InodeId directory, InodeId id) {
+  if (state.watcher() != nullptr && !names.is_unfinished(id) && expiry_holder(state, directory).value != 0)
+    state.watcher()->before_expiring(names.resolve(id));
   StepwiseCopy(names, chunks).note_attach(directory, id);
   if (attached_) attached_(directory, names.resolve(id));
 }

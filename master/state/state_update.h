@@ -41,6 +41,8 @@ class StateUpdate : private NamespaceObserver {
 
   // An op calls this before it examines or changes the chunks of a file directly: they may become shared.
   void before_change(InodeId id) override;
+  // Tells only the ChangeWatcher, of a change that a pending copy need not preserve.
+  void report_change(InodeId id) const;
 
   // A new file, with the policy of the directory that it will be in. `unasked`: `replicas` is only the cluster's default.
   Inode new_file(std::string_view path, std::uint32_t replicas, bool unasked) const;
@@ -105,6 +107,7 @@ class StateUpdate : private NamespaceObserver {
   bool is_turnover = false;  // the removals of this op are no mass deletion
 
  private:
+  void before_detach(InodeId name) override;
   void before_attach(InodeId directory, InodeId id) override;
   void after_create(const NamePlace& at, InodeId name) override;
   void after_graft(InodeId name) override;

@@ -753,6 +753,14 @@ void each_example_message(Visit&& visit) {
   visit("mount.close", MountClose{holder.mount, true});
   visit("mount.apply", MountApply{holder.mount, 2, 41, {step}});
   visit("mount.apply.reply", MountApply::Reply{stamp, {{3, "b exists", inode, InodeId{9}, true}}, {mounted}});
+  const SubtreeLease::Request for_mount{holder.mount, InodeId{2}};
+  const SubtreeLease leased{{{InodeId{7}, stamp - 9}, {InodeId{2}, stamp - 1}}, 1500};
+  visit("mount.look.lease", MountLook{.inode = inode, .lease = for_mount});
+  visit("mount.look.lease.reply", MountLook::Reply{.record = {.revision = 3}, .lease = leased});
+  visit("mount.list.lease", MountList{.directory = InodeId{7}, .lease = for_mount});
+  visit("mount.list.lease.reply", MountList::Reply{.lease = leased});
+  visit("mount.apply.lease", MountApply{.mount = holder.mount, .lease = for_mount});
+  visit("mount.apply.lease.reply", MountApply::Reply{.lease = leased});
   visit("mount.wait", MountWait{holder.mount, 2, {inode}, counters, 100});
   visit("mount.wait.reply", MountWait::Reply{2, {inode}, 1767225600123});
   visit("mount.await_lock", MountAwaitLock{holder.mount, inode, range, true, 100});

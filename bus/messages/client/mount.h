@@ -36,9 +36,30 @@ struct InodeRecord {
   std::uint64_t room = UINT64_MAX;
   bool takes_claims = false;  // the log level has MountStep::Kind::claim
   bool watched = false;       // as in FileInfo
-  std::size_t unused_fields() const { return watched ? 0 : takes_claims ? 1 : 2; }
+  // As in WriteState, if a mount with a SubtreeLease may open the file for reading without a request. Otherwise -1.
+  std::int64_t revision = -1;
+  std::size_t unused_fields() const { return revision >= 0 ? 0 : watched ? 1 : takes_claims ? 2 : 3; }
   GFS_FIELDS(inode, parent, type, special, attributes, ctime_ns, atime_ns, size, links, device, replicas, chunks, pack,
-             offset, appends, xattrs, read_only, holes, room, takes_claims, watched);
+             offset, appends, xattrs, read_only, holes, room, takes_claims, watched, revision);
+};
+
+// The leader's promise that no client except the mount has changed these directories, or anything below them, after the
+// given stamps. No client learns of a later change before the lease has ended.
+struct SubtreeLease {
+  static constexpr std::int64_t kLastsMs = 20;
+  struct Request {
+    std::uint64_t mount = 0;  // 0: no lease is wanted. The session need not be open
+    InodeId root;             // the highest directory that is of use
+    GFS_FIELDS(mount, root);
+  };
+  struct Subtree {
+    InodeId directory;
+    Stamp since = 0;
+    GFS_FIELDS(directory, since);
+  };
+  std::vector<Subtree> subtrees;  // empty: there is no lease
+  std::uint32_t delay_us = 0;     // from the arrival of the request to the start of the lease
+  GFS_FIELDS(subtrees, delay_us);
 };
 
 struct DirectoryEntry {
@@ -103,10 +124,11 @@ struct MountLook {
     std::int64_t wall_ms = 0;         // the master's wall clock
     bool writable = false;            // the key and the log level allow a session
     WriteState writes = {};           // kWriteState
-    bool takes_punches = false;       // kGaps: the log level has WriteChunk::punch
-    std::size_t unused_fields() const { return takes_punches ? 0 : writes.known ? 1 : 2; }
+    bool takes_punches = false;       // kGaps: the log level and all chunkservers have WriteChunk::punch
+    SubtreeLease lease = {};
+    std::size_t unused_fields() const { return !lease.subtrees.empty() ? 0 : takes_punches ? 1 : writes.known ? 2 : 3; }
     GFS_FIELDS(stamp, record, moved, path, target, xattrs, gaps, begin, expired_gaps, layout, space, wall_ms, writable,
-               writes, takes_punches);
+               writes, takes_punches, lease);
   };
   InodeId inode;
   std::string name;
@@ -116,8 +138,9 @@ struct MountLook {
   std::int64_t known_ctime_ns = -1;  // no layout is sent if the inode still has this ctime
   std::vector<InodeId> open = {};    // files that the mount has open; they do not expire for kOpenMs
   std::uint64_t reader = 0;          // random
-  std::size_t unused_fields() const { return reader == 0 ? 1 : 0; }
-  GFS_FIELDS(inode, name, path, names, wants, known_ctime_ns, open, reader);
+  SubtreeLease::Request lease = {};
+  std::size_t unused_fields() const { return lease.mount != 0 ? 0 : reader != 0 ? 1 : 2; }
+  GFS_FIELDS(inode, name, path, names, wants, known_ctime_ns, open, reader, lease);
 };
 
 // Asks for one page of a directory, by name. not_found, not_a_directory.
@@ -136,13 +159,17 @@ struct MountList {
     std::uint32_t moved = 0;  // as in MountLook
     std::vector<Entry> entries;
     bool more = false;
-    GFS_FIELDS(stamp, record, moved, entries, more);
+    SubtreeLease lease = {};
+    std::size_t unused_fields() const { return lease.subtrees.empty() ? 1 : 0; }
+    GFS_FIELDS(stamp, record, moved, entries, more, lease);
   };
   InodeId directory;
   std::string after;
   std::uint32_t limit = 1000;         // at most 1000
   std::vector<DirectoryEntry> names;  // as in MountLook
-  GFS_FIELDS(directory, after, limit, names);
+  SubtreeLease::Request lease = {};
+  std::size_t unused_fields() const { return lease.mount == 0 ? 1 : 0; }
+  GFS_FIELDS(directory, after, limit, names, lease);
 };
 
 // Begins a session. A repeat does nothing. Only the same key can use the session.
@@ -273,7 +300,9 @@ struct MountApply {
     Stamp stamp = 0;
     std::vector<StepResult> results;
     std::vector<InodeRecord> records;  // of the inodes and directories of all steps and results, if they still exist
-    GFS_FIELDS(stamp, results, records);
+    SubtreeLease lease = {};
+    std::size_t unused_fields() const { return lease.subtrees.empty() ? 1 : 0; }
+    GFS_FIELDS(stamp, results, records, lease);
   };
   std::uint64_t mount = 0, term = 0;  // the first term is 1
   std::uint64_t number = 0;
@@ -281,7 +310,9 @@ struct MountApply {
   // By step, or empty: the log epoch in which the mount found the chunks that it has written to; 0: any. In another epoch
   // a restore may have lost them, so the step's flags are ignored. The mount sees that from the stamp.
   std::vector<std::uint64_t> epochs = {};
-  GFS_FIELDS(mount, term, number, steps, epochs);
+  SubtreeLease::Request lease = {};  // for the directory of the last step
+  std::size_t unused_fields() const { return lease.mount == 0 ? 1 : 0; }
+  GFS_FIELDS(mount, term, number, steps, epochs, lease);
 };
 
 // What a mount reports about itself.

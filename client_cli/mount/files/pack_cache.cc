@@ -36,4 +36,13 @@ Task<Bytes> PackCache::read(const Node* file, client::ChunkAt at, std::uint64_t 
   co_return block->bytes.slice(in_pack - begin, size);
 }
 
+bool PackCache::has(const Node& file) const {
+  const InodeRecord& record = file.record;
+  if (record.pack.value == 0 || record.size > kBlock / 2) return false;
+  return std::ranges::any_of(blocks_, [&](const std::shared_ptr<Block>& block) {
+    return block->pack == record.pack && file.placed < block->asked && block->begin <= record.offset &&
+           record.offset + record.size <= block->begin + block->bytes.size();
+  });
+}
+
 }  // namespace gfs::mount

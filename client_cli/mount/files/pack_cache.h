@@ -20,6 +20,8 @@ class PackCache {
 
   // Returns the beginning of a range of a file, or no bytes if the caller must read it from the cluster.
   Task<Bytes> read(const Node* file, client::ChunkAt at, std::uint64_t offset, std::uint64_t size);
+  // Whether read() would return all of the file without a request.
+  bool has(const Node& file) const;
 
  private:
   struct Block {

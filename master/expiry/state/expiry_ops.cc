@@ -61,6 +61,7 @@ Result<> precheck(const MasterState& state, const SetExpiryOp& op) {
 Decision apply_op(StateUpdate& update, const SetExpiryOp& op) {
   if (Result<> possible = precheck(update.state, op); !possible) return refusal(std::move(possible).error());
   const InodeId directory = *update.names.find(op.path);
+  if (update.state.watcher() != nullptr) update.state.watcher()->before_expiring(directory);
   ExpiryRules& rules = update.tables.expiry;
   if (op.inherit) {
     rules.erase(directory);

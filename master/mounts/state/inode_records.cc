@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/mutant.h"
+#include "master/expiry/state/expirable.h"
 #include "master/namespace/hard_links.h"
 
 namespace gfs::master {
@@ -60,6 +62,15 @@ std::uint32_t count_directory_links(const Namespace& names, InodeId directory) {
   return links;
 }
 
+// Overwrites and appends bypass the master, and an open must keep expiry from removing its file.
+bool may_open_under_lease(const MasterState& state, const bus::InodeRecord& record) {
+  const Inode& inode = *state.names().inode(record.inode);
+  if (state.level() < kLevelOfSubtreeLeases || !inode.is_regular() || record.links != 1) return false;
+  const bool is_written = inode.incomplete || state.claims().since(record.inode);
+  if (inode.appends || record.watched || (is_written && !MUTANT("lease_covers_claimed_file"))) return false;
+  return expiry_holder(state, record.parent).value == 0;
+}
+
 }  // namespace
 
 Result<> check_visible(const Namespace& names, InodeId id, std::string_view limit) {
@@ -100,6 +111,7 @@ bus::InodeRecord record_of(const MasterState& state, InodeId id) {
   record.watched = info.watched;
   record.xattrs = !names.xattrs().find(id).empty();
   record.read_only = names.is_in_snapshot(id);
+  if (may_open_under_lease(state, record)) record.revision = inode.revision;
   return record;
 }
 

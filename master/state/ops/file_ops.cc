@@ -31,6 +31,7 @@ void order_before_restore(StateUpdate& update, InodeId file, WallMs before) {
 // The mtime changes only for the first finding, and not if another size already shows the change.
 void note_lost_overwrite(StateUpdate& update, InodeId file, WallMs order_before) {
   if (update.tables.level < kLevelOfRestorePoints) return;
+  update.report_change(file);
   Inode* inode = update.names.inodes().change(file);
   if (RestoredOrder(update.tables.restored.cut().order).precedes_lost_log(order_before))
     inode->mtime = std::min<WallMs>(inode->mtime + bus::kLostOverwriteMs, MasterState::kShownMax);

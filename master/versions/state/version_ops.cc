@@ -58,6 +58,7 @@ Decision apply_op(StateUpdate& update, const ClaimFileOp& op) {
   if (!update.tables.claims.hold(ask.inode, ask.writer, update.now))
     return refusal(Code::too_large, fmt::format("{} files are being written, which is the limit", WriteClaims::kMax));
   update.arrivals().note_claims_changed(ask.inode);
+  update.report_change(ask.inode);
   const Inode& file = *update.names.inode(ask.inode);
   const bool covers_unsynced_appends =
       ask.from == 0 && file.appends && file.chunks > 0 && update.tables.level >= kLevelOfUnsyncedRevisions;

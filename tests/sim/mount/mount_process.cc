@@ -26,6 +26,7 @@ MountProcess::MountProcess(Scene& scene, int number_given, std::uint64_t life)
       kernel(node, random.next()),
       volume(node, random, bus_, kernel, settings()),
       calls(node, kernel, volume) {
+  node.set_rate(clock_of(scene.plan, host).rate);
   background_.spawn(volume.connected(), [this](const Result<std::string>& read_only) {
     if (read_only != std::string())
       scene_.found("posix", host + " cannot write: " + (read_only ? *read_only : read_only.error().text()));

@@ -11,6 +11,7 @@
 #include "tests/sim/mount/users/documents.h"
 #include "tests/sim/mount/users/images.h"
 #include "tests/sim/mount/users/private_tree.h"
+#include "tests/sim/mount/users/quiet_trees.h"
 #include "tests/sim/mount/users/removed_files.h"
 #include "tests/sim/mount/users/rotated_log.h"
 #include "tests/sim/mount/users/shared_log.h"
@@ -41,7 +42,7 @@ Plan plan_with_mounts(Plan plan) {
   if (random.chance(0.2)) plan.events_kept = plan.checkpoint_after = 4 << 10;
   if (!plan.procedures.empty()) return plan;
   for (const char* user : {"tree", "log", "counters", "documents", "common", "races", "snapshots", "removed",
-                           "truncations", "dead_writer", "images"}) {
+                           "truncations", "dead_writer", "images", "quiet"}) {
     if (random.chance(0.55)) plan.procedures.insert(user);
   }
   return plan;
@@ -92,6 +93,7 @@ class MountScenario {
   std::uint64_t lives_ = 0, cached_items_ = 0;
   Mounts mounts_;
   MountFaults faults_{scene, mounts_};
+  QuietTrees quiet_{scene, mounts_, scene.plan.seed + 78};
   TaskGroup client_tasks_;
 };
 
@@ -129,7 +131,8 @@ std::string MountScenario::counts() const {
   for (const Images& images : images_) changes += images.changes();
   return fmt::format(
       "mount: {} statuses, {} records, {} increments, {} opens, {} changes of images and {} cached items checked;{}",
-      calls, log_.records(), counters_.increments(), documents_.reads(), changes, cached_items_, faults_.counts());
+      calls, log_.records(), counters_.increments(), documents_.reads() + quiet_.checks(), changes, cached_items_,
+      faults_.counts());
 }
 
 Task<> MountScenario::set_up() {
@@ -141,6 +144,7 @@ Task<> MountScenario::set_up() {
   co_await counters_.create();
   co_await documents_.create();
   co_await common_.create();
+  if (runs("quiet")) co_await quiet_.create();
 }
 
 void MountScenario::start_mount(int number) {
@@ -169,6 +173,7 @@ void MountScenario::start_client() {
   }
   if (runs("snapshots")) client_tasks_.spawn(repeat(20s, [this] { return documents_.snapshot_round(); }));
   if (runs("common")) client_tasks_.spawn(repeat(2s, [this] { return common_.client_round(); }));
+  if (runs("quiet")) client_tasks_.spawn(repeat(1500ms, [this] { return quiet_.round(); }));
   if (runs("races")) client_tasks_.spawn(repeat(3s, [this] { return common_.race(mounts_); }));
   if (scene.plan.procedures.contains("slow_opens"))
     client_tasks_.spawn(repeat(2s, [this] { return documents_.race(mounts_); }));
