@@ -12,7 +12,7 @@ from pathlib import Path
 
 import measure
 from far_network import FarNetwork, Machine
-from measure import Daemons, Samples
+from measure import TURN, Daemons, Samples
 from workload import FAR_ROUND_TRIP, MIB, Workload
 
 PORT = 7700
@@ -22,15 +22,16 @@ def direct_io(work: Workload, directory: Path) -> Samples:
     """Three copies are written at once, and one is read."""
 
     def write() -> None:
-        copies = [subprocess.Popen(["dd", f"if={work.large}", f"of={directory}/{number}", "bs=1M", "oflag=direct",
-                                    "conv=fsync", "status=none"]) for number in range(3)]
+        copies = [subprocess.Popen(["dd", f"if={work.piece}", f"of={directory}/{turn}-{number}", "bs=1M",
+                                    "oflag=direct", "conv=fsync", "status=none"]) for number in range(3)]
         if any([copy.wait() for copy in copies]):
             raise measure.Failed("dd could not write with O_DIRECT")
 
-    if "large" in work.jobs:
-        yield from measure.per_gib(write, work.size, measure.WRITE_CPU, measure.WRITE_TIME)
-        read = ["dd", f"if={directory}/0", "of=/dev/null", "bs=1M", "iflag=direct"]
-        yield from measure.per_gib(lambda: measure.run(read), work.size, measure.READ_CPU, measure.READ_TIME)
+    for turn in range(work.turns if "large" in work.jobs else 0):
+        yield TURN
+        yield from measure.per_gib(write, work.piece_size, measure.WRITE_CPU, measure.WRITE_TIME)
+        read = ["dd", f"if={directory}/{turn}-0", "of=/dev/null", "bs=1M", "iflag=direct"]
+        yield from measure.per_gib(lambda: measure.run(read), work.piece_size, measure.READ_CPU, measure.READ_TIME)
 
 
 def tcp_chain(work: Workload, directory: Path) -> Samples:

@@ -3,36 +3,28 @@
 Each job runs on the machine of the leading master ("local"), and on a fourth machine ("remote").
 """
 
-import contextlib
 import json
-import sys
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import gfs_jobs
 import measure
-import peers
+import sync_probe
 from far_network import FarNetwork, Machine
 from gfs_cluster import GfsCluster
-from measure import Daemons, Samples
-from mount_jobs import workloads
+from measure import TURN, Samples
+from mount_inputs import Inputs
+from mount_jobs import QUIET_SECONDS, Jobs, wait_until
+from mount_systems import Servers, Starter, mounted
 from workload import Workload
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e"))
-from slow_sync import SlowSync  # noqa: E402
-
 SYNC_MS, ROUND_TRIP = 10, 0.002
-MOUNT_JOBS = ("untar", "clone", "sqlite", "fsync", "photos")
 
 
-@contextlib.contextmanager
-def edge_site(work: Workload, directory: Path) -> Iterator[tuple[FarNetwork, Daemons]]:
-    (directory / "servers").mkdir()
-    disks = SlowSync(directory)
-    disks.set(SYNC_MS)
-    with FarNetwork(work.delay_line) as network, Daemons(directory / "servers", disks.prefix) as daemons:
-        network.set_round_trip(ROUND_TRIP)
-        yield network, daemons
+def slow_down(network: FarNetwork, servers: Servers) -> None:
+    network.set_round_trip(ROUND_TRIP)
+    servers.delay_syncs(SYNC_MS)
 
 
 def clients_of(network: FarNetwork) -> Iterator[tuple[str, Machine]]:
@@ -40,7 +32,8 @@ def clients_of(network: FarNetwork) -> Iterator[tuple[str, Machine]]:
 
 
 def at_place(place: str, samples: Samples) -> Samples:
-    return ((measure.AT_PLACE[place, metric], value) for metric, value in samples)
+    for sample in samples:
+        yield (measure.AT_PLACE[place, sample[0]], sample[1]) if isinstance(sample, tuple) else sample
 
 
 def read_traffic(cluster: GfsCluster, work: Workload) -> Samples:
@@ -55,34 +48,40 @@ def read_traffic(cluster: GfsCluster, work: Workload) -> Samples:
     yield measure.READ_TRAFFIC, round(100 * (received() - before) / (3 * work.size))
 
 
-def gfs(programs: Path, work: Workload, directory: Path) -> Samples:
-    with edge_site(work, directory) as (network, daemons):
-        cluster = GfsCluster(daemons, programs, True, network.servers, network.client)
+def cli(programs: Path, work: Workload, directory: Path) -> Samples:
+    if not work.jobs & {"large", "small", "tree"}:
+        return
+    with FarNetwork(work.delay_line) as network, Servers(directory) as servers:
+        cluster = GfsCluster(servers, programs, True, network.servers, network.client)
+        slow_down(network, servers)
         if "tree" in work.jobs:
             gfs_jobs.store_tree(cluster, directory)
         if "large" in work.jobs:
             cluster.cli("put", work.large, "/large")
         for place, cluster.client in clients_of(network):
             if "small" in work.jobs:
-                yield from at_place(place, gfs_jobs.put_photos(cluster, directory / f"photo-{place}"))
+                yield from at_place(place, gfs_jobs.put_photos(cluster, work, directory / f"photo-{place}"))
             if "tree" in work.jobs:
-                yield from at_place(place, gfs_jobs.read_tree(cluster, directory / f"copies-{place}"))
+                yield from at_place(place, gfs_jobs.read_tree(cluster, work, directory / f"copies-{place}"))
             if "large" in work.jobs:
                 yield from at_place(place, read_traffic(cluster, work))
-            if "mount" in work.jobs:
-                point = directory / place
-                mount = [*cluster.client.enter, programs / "gfs-mount", "-o", f"key={cluster.key}", "/", point]
-                yield from at_place(place, workloads(work, daemons.directory, point, mount, MOUNT_JOBS))
+        yield TURN
 
 
-def moosefs(syncs: bool, work: Workload, directory: Path) -> Samples:
-    if "mount" not in work.jobs:
+def mounts(start: Starter, inputs: Callable[[], Inputs], work: Workload, directory: Path) -> Samples:
+    """Each place has its own directory, which no other client has changed."""
+    if not work.jobs & {"mount", "syncs"}:
         return
-    with edge_site(work, directory) as (network, daemons):
-        try:
-            peers.start_moosefs(daemons, [directory / "setup"], syncs, network.servers)
-        finally:
-            measure.unmount(directory / "setup")
+    with FarNetwork(work.delay_line) as network, Servers(directory) as servers:
+        system = start(servers, network.servers)
+        slow_down(network, servers)
+        yield from wait_until(time.monotonic() + (QUIET_SECONDS if system.cluster and "mount" in work.jobs else 0))
         for place, client in clients_of(network):
-            mount = [*client.enter, "mfsmount", "-H", network.servers[0].address, "-o", "mfsnice=0", directory / place]
-            yield from at_place(place, workloads(work, daemons.directory, directory / place, mount, MOUNT_JOBS))
+            with mounted(system, directory / place, client.enter) as mount:
+                if "mount" in work.jobs:
+                    yield from at_place(place, Jobs(mount, work, inputs()).small_writes())
+                if "syncs" in work.jobs and client is network.client:
+                    yield TURN
+                    yield sync_probe.probe(mount)
+                yield TURN
+        yield TURN

@@ -18,13 +18,13 @@ def has_keys(programs: Path) -> bool:
 
 class GfsCluster:
     """A chunkserver on each server, with one master, or with three masters and keys. The masters run on the first
-    servers, unless `master_machines` names others."""
+    servers, unless `master_machines` names others. `master_count` overrides their number."""
 
     def __init__(self, daemons: Daemons, programs: Path, keys: bool, servers: Sequence[Machine] = LOOPBACK,
-                 client: Machine = Machine(), master_machines: Sequence[Machine] = ()) -> None:
+                 client: Machine = Machine(), master_machines: Sequence[Machine] = (), master_count: int = 0) -> None:
         self.daemons, self.programs, self.client = daemons, programs, client
         hosts = master_machines or servers
-        masters = [f"tcp://{hosts[i].address}:{7500 + 10 * i}" for i in range(3 if keys else 1)]
+        masters = [f"tcp://{hosts[i].address}:{7500 + 10 * i}" for i in range(master_count or (3 if keys else 1))]
         self.masters = ",".join(masters)
         self.options = ["--master", self.masters]
         insecure = ["--insecure"] if servers[0].enter and has_keys(programs) else []
@@ -38,8 +38,9 @@ class GfsCluster:
         for i, machine in enumerate(servers):
             self.start_chunkserver(i, machine)
         wait_for("all chunkservers", lambda: self.json("status")[0]["servers"]["up"] == len(servers))
-        if keys:
-            wait_for("three masters", lambda: sum(row["role"] != "learner" for row in self.json("master", "ls")) == 3)
+        if len(masters) > 1:
+            wait_for("all masters",
+                     lambda: sum(row["role"] != "learner" for row in self.json("master", "ls")) == len(masters))
 
     def start_chunkserver(self, number: int, machine: Machine) -> None:
         """Does not wait for the server, because joining takes a second."""

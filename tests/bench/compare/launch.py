@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -27,10 +28,17 @@ def positive(text: str) -> int:
     return int(text)
 
 
+def exit_cleanly(number: int, _: object) -> None:
+    """Unwinds the stack, which ends the namespaces and removes the data. A second signal would interrupt that."""
+    signal.signal(number, signal.SIG_IGN)
+    sys.exit(128 + number)
+
+
 def restart_inside(parser: argparse.ArgumentParser) -> int:
     """Runs this program again in new namespaces, with a temporary directory as `--inside`, and returns its status."""
     if os.geteuid() != 0:
         parser.error("creating the namespaces needs root")
+    signal.signal(signal.SIGTERM, exit_cleanly)
     with tempfile.TemporaryDirectory(prefix="gfs-bench-") as root:
         return subprocess.run([*NAMESPACES, sys.executable, "-u", *sys.argv, "--inside", root]).returncode
 

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Self
 
 STEP_SECONDS = 600  # the most that one command may take
 
@@ -52,7 +53,6 @@ S3_IDLE_PRIVATE = Metric("S3 gateway: idle, private", "MiB", False)
 S3_PEAK = Metric("S3 gateway: peak, resident", "MiB", False)
 S3_PAGE = {keys: Metric(f"S3 gateway: a page of a list of {keys:,} keys", "ms", False)
            for keys in (100_000, 1_000_000)}
-# By the names that workloads.sh prints.
 MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
     ("untar", "untar", "files/s"),
     ("git-clone", "git clone", "files/s"),
@@ -73,10 +73,17 @@ MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
     ("sqlite-wal start", "SQLite, WAL, start", "databases/s"),
     ("photos-300K", "photos of 300 KiB", "files/s"),
     ("photos-3M", "photos of 3 MiB", "files/s"),
+    ("photos-300K fsync", "photos of 300 KiB with fsync", "files/s"),
+    ("photos-3M fsync", "photos of 3 MiB with fsync", "files/s"),
     ("append-lines", "appended lines", "lines/s"),
     ("fsync-pages", "fsync of 32 pages", "syncs/s"),
     ("fsync-append", "append with fsync", "syncs/s"),
     ("fsync-100k", "files of 100 KiB with fsync", "files/s"))}
+# Each pair is without and with a mount that reads the same tree.
+SHARED_WRITER = (Metric("writer of 4 KiB files, alone", "files/s", True),
+                 Metric("writer of 4 KiB files, beside a reader", "files/s", True))
+SHARED_EVENTS = (Metric("from an append to its live event, alone", "ms", False),
+                 Metric("from an append to its live event, beside a reader", "ms", False))
 PHOTOS = {300 << 10: "300 KiB", 3 << 20: "3 MiB"}
 PUT_PHOTOS = {size: Metric(f"put in one shell: photos of {name}", "files/s", True) for size, name in PHOTOS.items()}
 S3_PHOTOS = {size: Metric(f"S3 gateway: photos of {name}", "objects/s", True) for size, name in PHOTOS.items()}
@@ -91,14 +98,37 @@ PLACES = ("local", "remote")
 AT_PLACE = {(place, metric): replace(metric, name=f"{place} {metric.name}")
             for place in PLACES
             for metric in (*MOUNT_JOBS.values(), *PUT_PHOTOS.values(), TREE_GET, TREE_MIRROR, READ_TRAFFIC)}
-METRICS = (WRITE_CPU, WRITE_TIME, READ_CPU, READ_TIME, SMALL_ONE, SMALL_MANY, APPEND_ONE, APPEND_MANY, APPEND_PIPELINED,
-           LOCAL_STATS, LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, *MOUNT_JOBS.values(), MOUNT_PUT,
-           TREE_GET, TREE_MIRROR, *AT_PLACE.values(), *(metric for pair in WEAR.values() for metric in pair),
-           JOB_LATENCY, *RECORD_JOB_CPU.values(), *FILE_JOB_CPU.values(), *BACKLOG[100_000], *BACKLOG[1_000_000],
-           *S3_PUT, *S3_GET, S3_SMALL, S3_IDLE, S3_IDLE_PRIVATE, S3_PEAK, *S3_PAGE.values(),
-           *PUT_PHOTOS.values(), *S3_PHOTOS.values())
+# By title. The metrics of the edge profile are in the tables of their places.
+TABLES = {
+    "Large files": (WRITE_CPU, WRITE_TIME, READ_CPU, READ_TIME),
+    "Small files, appends and long links": (
+        SMALL_ONE, SMALL_MANY, *PUT_PHOTOS.values(), APPEND_ONE, APPEND_MANY, APPEND_PIPELINED, LOCAL_STATS,
+        LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, TREE_GET, TREE_MIRROR),
+    "Mount": (*MOUNT_JOBS.values(), MOUNT_PUT),
+    "Beside a reading mount": (*SHARED_WRITER, *SHARED_EVENTS),
+    **{f"Edge profile, {place} client": tuple(metric for (at, _), metric in AT_PLACE.items() if at == place)
+       for place in PLACES},
+    "Flash wear": tuple(metric for pair in WEAR.values() for metric in pair),
+    "Queues": (JOB_LATENCY, *RECORD_JOB_CPU.values(), *FILE_JOB_CPU.values(), *BACKLOG[100_000], *BACKLOG[1_000_000]),
+    "S3": (*S3_PUT, *S3_GET, S3_SMALL, *S3_PHOTOS.values(), S3_IDLE, S3_IDLE_PRIVATE, S3_PEAK, *S3_PAGE.values())}
+METRICS = tuple(metric for metrics in TABLES.values() for metric in metrics)
 
-Samples = Iterator[tuple[Metric, float]]
+
+class Turn:
+    """Lets the other systems take a turn; see turns.py."""
+
+
+@dataclass(frozen=True)
+class Waits:
+    """The kinds of servers, "data" and "metadata", for whose syncs a call on a mount waits."""
+
+    fsync: tuple[str, ...]
+    close: tuple[str, ...]
+    has_metadata_servers: bool
+
+
+TURN = Turn()
+Samples = Iterator[tuple[Metric, float] | Turn | Waits]
 
 
 class Failed(Exception):
@@ -140,7 +170,7 @@ class Daemons:
         self.directory, self.prefix = directory, prefix
         self.processes: list[subprocess.Popen[bytes]] = []
 
-    def __enter__(self) -> "Daemons":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -1,18 +1,17 @@
 """MooseFS and SeaweedFS, each with three data servers and three replicas, and set to sync as much as they can."""
 
 import http.client
-import os
 import threading
 import time
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
 import measure
 from far_network import Machine
-from measure import Daemons, Failed, Samples, per_gib, run, wait_for
+from measure import TURN, Daemons, Failed, Samples, per_gib, run, wait_for
+from turns import ADDRESS
 from workload import Workload, small_files
-
-ADDRESS = "10.9.9.1"  # main.py adds it to the loopback device; MooseFS accepts no chunkserver on 127.0.0.1
 
 
 def start_moosefs(daemons: Daemons, mounts: list[Path], syncs: bool = True,
@@ -56,34 +55,6 @@ def mount_moosefs(daemons: Daemons, mount: Path, *, client: Machine, master: Mac
                   "my st_dev")
 
 
-def moosefs(work: Workload, directory: Path) -> Samples:
-    """The file is read through a second mount, which has none of it in its cache."""
-    if not work.jobs & {"large", "small"}:
-        return
-    writer, reader = directory / "writer", directory / "reader"
-
-    def store(name: str, content: bytes) -> None:
-        with (writer / name).open("wb", buffering=0) as file:
-            file.write(content)
-            os.fsync(file.fileno())
-
-    (directory / "servers").mkdir()
-    try:
-        with Daemons(directory / "servers") as daemons:
-            start_moosefs(daemons, [writer, reader])
-            if "small" in work.jobs:
-                yield from small_files(store)
-            if "large" in work.jobs:
-                write = ["dd", f"if={work.large}", f"of={writer}/large", "bs=1M", "conv=fsync"]
-                yield from per_gib(lambda: run(write), work.size, measure.WRITE_CPU, measure.WRITE_TIME)
-                measure.evict(daemons.directory)
-                read = ["dd", f"if={reader}/large", "of=/dev/null", "bs=1M"]
-                yield from per_gib(lambda: run(read), work.size, measure.READ_CPU, measure.READ_TIME)
-    finally:
-        measure.unmount(writer)
-        measure.unmount(reader)
-
-
 def start_seaweedfs(daemons: Daemons, weed: Path) -> None:
     here = [f"-ip={ADDRESS}", f"-ip.bind={ADDRESS}"]
     master = f"-master={ADDRESS}:9333"
@@ -114,18 +85,19 @@ def seaweedfs(weed: Path, work: Workload, directory: Path) -> Samples:
 
     def stores() -> bool:
         store("probe", b"x")
-        thread.connection.close()  # the filer would close it as idle before this thread stores the photos
         return True
 
     with Daemons(directory) as daemons:
         start_seaweedfs(daemons, weed)
         wait_for("SeaweedFS to store a file", stores)
         if "small" in work.jobs:
-            yield from small_files(store)
-        if "large" in work.jobs:
-            curl = ["curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--output", "/dev/null"]
-            url = f"http://{ADDRESS}:8888/large"
-            yield from per_gib(lambda: run([*curl, "--upload-file", work.large, f"{url}?fsync=true"]), work.size,
-                               measure.WRITE_CPU, measure.WRITE_TIME)
+            yield from small_files(work, store)
+        curl = ["curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--output", "/dev/null"]
+        for number in range(work.turns if "large" in work.jobs else 0):
+            yield TURN
+            url = f"http://{ADDRESS}:8888/large{number}"
+            write = partial(run, [*curl, "--upload-file", work.piece, f"{url}?fsync=true"])
+            yield from per_gib(write, work.piece_size, measure.WRITE_CPU, measure.WRITE_TIME)
             measure.evict(directory)
-            yield from per_gib(lambda: run([*curl, url]), work.size, measure.READ_CPU, measure.READ_TIME)
+            yield from per_gib(partial(run, [*curl, url]), work.piece_size, measure.READ_CPU, measure.READ_TIME)
+        yield TURN

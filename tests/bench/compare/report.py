@@ -1,13 +1,17 @@
 """Turns the samples of all runs into tables, a list of regressions and a plot."""
 
+import re
 import statistics
 from collections import defaultdict
+from collections.abc import Sequence
 from pathlib import Path
 
 import measure
-from measure import METRICS, Metric
+from measure import METRICS, Metric, Waits
 
 GFS, KEYS = "gfs", ", keys"  # the working tree; the suffix of a cluster with three masters and keys
+ONE_MASTER = "gfs, keys, one master"
+MOOSEFS, MOOSEFS_DEFAULTS, GLUSTERFS = "MooseFS, metadata synced", "MooseFS, defaults", "GlusterFS"
 TOLERANCE = 1.15
 # How many times as fast as MooseFS the mount should be.
 SYNCED_JOBS = ("untar", "git-clone", "sqlite-delete", "sqlite-wal")
@@ -20,6 +24,10 @@ MOUNT_GOALS = {measure.MOUNT_JOBS[job]: goal for job, goal in FAST_GOALS.items()
     for job in ("photos-300K", "photos-3M")}
 MOUNT_WRITE_GOAL = 1.2  # a large write with fsync may take this many times as long as put
 S3_GOALS = {measure.S3_PUT[0]: 0.8, measure.S3_GET[0]: 0.8, measure.S3_SMALL: 1.5}  # as ratios to SeaweedFS
+# Leads are counted with the variants of these jobs that call fsync, because systems promise different things at close.
+UNSYNCED_PHOTOS = ("photos-300K", "photos-3M")
+COUNTED = [metric for job, metric in measure.MOUNT_JOBS.items() if job not in UNSYNCED_PHOTOS]
+COUNTED += [measure.AT_PLACE[place, metric] for place in measure.PLACES for metric in COUNTED]
 PLOTTED = (measure.WRITE_CPU, measure.READ_CPU, measure.SMALL_ONE, measure.SMALL_MANY)
 
 
@@ -36,52 +44,101 @@ def table(head: list[str], rows: list[list[str]]) -> str:
                       *("| " + " | ".join(row) + " |" for row in rows if any(row[1:]))])
 
 
+def label(metric: Metric) -> str:
+    """Leaves out the words that the title of the metric's table has."""
+    return re.sub(r"^(local |remote )?(mount: |S3 gateway: )?", "", metric.name)
+
+
+def spread(ratios: list[float]) -> str:
+    if len(ratios) < 2:
+        return "".join(f"{ratio:.2f}" for ratio in ratios)
+    low, median, high = statistics.quantiles(ratios, n=4, method="inclusive")
+    return f"{median:.2f} ({low:.2f} to {high:.2f})"
+
+
+def describe(waits: Waits) -> str:
+    def syncs(roles: tuple[str, ...]) -> str:
+        return f"{' and '.join(roles)} syncs" if roles else "no sync"
+
+    remark = "" if waits.has_metadata_servers else " It has no metadata servers."
+    return f"`fsync` waits for {syncs(waits.fsync)}, and `close` for {syncs(waits.close)}.{remark}"
+
+
 class Report:
     """`systems` are the columns in order. `against` is the name of the earlier version among them."""
 
     def __init__(self, systems: list[str], against: str) -> None:
         self.systems, self.against = systems, against
-        self.samples: dict[tuple[Metric, str], dict[int, float]] = defaultdict(dict)
+        self.samples: dict[tuple[Metric, str], dict[tuple[int, int], float]] = defaultdict(dict)  # by run and turn
+        self.waits: dict[str, Waits] = {}
 
     def add(self, run: int, system: str, metric: Metric, value: float) -> None:
-        self.samples[metric, system][run] = value
+        samples = self.samples[metric, system]
+        samples[run, sum(earlier == run for earlier, _ in samples)] = value
 
     def median(self, metric: Metric, system: str) -> float | None:
         values = self.samples[metric, system].values()
         return statistics.median(values) if values else None
 
-    def ratios(self, metric: Metric, system: str, other: str) -> list[float]:
-        """Only samples of the same run are compared, because the machine's speed drifts."""
-        ours, theirs = self.samples[metric, system], self.samples[metric, other]
-        return [ours[run] / theirs[run] for run in ours if theirs.get(run)]
+    def paired(self, first: tuple[Metric, str], second: tuple[Metric, str]) -> list[float]:
+        """Only samples of the same turn are compared, because the machine's speed drifts."""
+        ours, theirs = self.samples[first], self.samples[second]
+        return [ours[turn] / theirs[turn] for turn in ours if theirs.get(turn)]
 
-    def medians_table(self) -> str:
-        systems = [system for system in self.systems if any(self.samples[metric, system] for metric in METRICS)]
-        rows = [[f"{metric.name} ({metric.unit})",
+    def ratios(self, metric: Metric, system: str, other: str) -> list[float]:
+        return self.paired((metric, system), (metric, other))
+
+    def measured(self, metrics: Sequence[Metric]) -> list[str]:
+        return [system for system in self.systems if any(self.samples[metric, system] for metric in metrics)]
+
+    def medians_table(self, metrics: Sequence[Metric]) -> str:
+        systems = self.measured(metrics)
+        rows = [[f"{label(metric)} ({metric.unit})",
                  *("" if (value := self.median(metric, system)) is None else figure(value) for system in systems)]
-                for metric in METRICS]
+                for metric in metrics]
         return table(["median", *systems], rows)
 
-    def ratios_table(self, pairs: list[tuple[str, str]]) -> str:
-        def cell(ratios: list[float]) -> str:
-            return f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})" if ratios else ""
+    def sync_notes(self, metrics: Sequence[Metric]) -> str:
+        """Systems with the same result share a line."""
+        systems: dict[Waits, list[str]] = defaultdict(list)
+        for system in self.measured(metrics):
+            if system in self.waits:
+                systems[self.waits[system]].append(f"*{system}*")
+        return "\n".join(f"* {'; '.join(names)}: {describe(waits)}" for waits, names in systems.items())
 
-        pairs = [pair for pair in pairs if any(self.ratios(metric, *pair) for metric in METRICS)]
-        rows = [[metric.name, *(cell(self.ratios(metric, *pair)) for pair in pairs)] for metric in METRICS]
-        return table(["ratio: median (range)", *(f"{ours} / {theirs}" for ours, theirs in pairs)], rows)
+    def ratios_table(self, metrics: Sequence[Metric]) -> str:
+        versions = {system for pair in self.version_pairs() for system in pair}
+        pairs = self.version_pairs() + [(GFS + KEYS, system) for system in self.systems if system not in versions]
+        pairs = [pair for pair in pairs if any(self.ratios(metric, *pair) for metric in metrics)]
+        rows = [[label(metric), *(spread(self.ratios(metric, *pair)) for pair in pairs)] for metric in metrics]
+        return table(["ratio: median (quartiles)", *(f"{ours} / {theirs}" for ours, theirs in pairs)], rows)
+
+    def leads_table(self, metrics: Sequence[Metric]) -> str:
+        def cell(system: str, peer: str) -> str:
+            medians = [statistics.median(ratios) for metric in metrics
+                       if metric in COUNTED and (ratios := self.ratios(metric, system, peer))]
+            return f"{sum(median > 1 for median in medians)} of {len(medians)}" if medians else ""
+
+        peers = [system for system in self.systems if system in (GLUSTERFS, MOOSEFS, MOOSEFS_DEFAULTS)]
+        rows = [[system, *(cell(system, peer) for peer in peers)] for system in self.systems if system not in peers]
+        return table(["mount jobs in the lead, counting photos with fsync", *(f"over {peer}" for peer in peers)], rows)
+
+    def reader_table(self, metrics: Sequence[Metric]) -> str:
+        systems = self.measured(metrics)
+        rows = [[beside.name, *(spread(self.paired((beside, system), (alone, system))) for system in systems)]
+                for alone, beside in (measure.SHARED_WRITER, measure.SHARED_EVENTS) if beside in metrics]
+        return table(["ratio to the same job alone: median (quartiles)", *systems], rows)
 
     def goals_table(self) -> str:
         rows = []
         for system in (GFS, GFS + KEYS):
             for metric, goal in (MOUNT_GOALS | S3_GOALS).items():
-                peer = "SeaweedFS" if metric in S3_GOALS else "MooseFS"
+                peer = "SeaweedFS" if metric in S3_GOALS else MOOSEFS
                 if ratios := self.ratios(metric, system, peer):
                     ratio = statistics.median(ratios)
                     bound, holds = ("least", ratio >= goal) if metric.more_is_better else ("most", ratio <= goal)
                     rows.append([f"{metric.name}: {system} / {peer}", f"{ratio:.2f}", f"at {bound} {goal}", met(holds)])
-            puts = self.samples[measure.MOUNT_PUT, system]
-            writes = self.samples[measure.MOUNT_JOBS["write-fsync"], system]
-            if ratios := [puts[run] / writes[run] for run in puts if writes.get(run)]:
+            if ratios := self.paired((measure.MOUNT_PUT, system), (measure.MOUNT_JOBS["write-fsync"], system)):
                 ratio = statistics.median(ratios)
                 rows.append([f"mount: time of a large write / put: {system}", f"{ratio:.2f}",
                              f"at most {MOUNT_WRITE_GOAL}", met(ratio <= MOUNT_WRITE_GOAL)])
@@ -91,11 +148,16 @@ class Report:
         return [(GFS, self.against), (GFS + KEYS, self.against + KEYS)]
 
     def text(self) -> str:
-        versions = {system for pair in self.version_pairs() for system in pair}
-        others = [(GFS + KEYS, system) for system in self.systems if system not in versions]
-        tables = [self.medians_table(), self.ratios_table(self.version_pairs()), self.ratios_table(others),
-                  self.goals_table()]
-        return "\n\n".join(one for one in tables if one.count("\n") > 1)  # some have no rows
+        def with_rows(*tables: str) -> list[str]:
+            return [one for one in tables if one.count("\n") > 1]
+
+        parts = []
+        for title, metrics in measure.TABLES.items():
+            if self.measured(metrics):
+                parts += [f"## {title}", self.medians_table(metrics), self.sync_notes(metrics),
+                          *with_rows(self.ratios_table(metrics), self.leads_table(metrics), self.reader_table(metrics))]
+        goals = with_rows(self.goals_table())
+        return "\n\n".join(filter(None, [*parts, "## Goals" if goals else "", *goals]))
 
     def regressions(self) -> list[str]:
         found = []

@@ -8,13 +8,15 @@ import os
 import statistics
 import time
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 import measure
 from gfs_cluster import GfsCluster
-from measure import Daemons, Failed, Samples, per_gib, run, seconds_of, wait_for
-from peers import ADDRESS, start_seaweedfs
-from workload import PHOTO_COUNT, SMALL, Workload
+from measure import TURN, Daemons, Failed, Samples, per_gib, run, seconds_of, wait_for
+from peers import start_seaweedfs
+from turns import ADDRESS
+from workload import PHOTO_COUNTS, SMALL, Workload
 
 WRITERS = 16
 PAGE = 1000
@@ -77,18 +79,22 @@ def transfers(gateway: Gateway, work: Workload, directory: Path) -> Samples:
     time.sleep(2)
     yield measure.S3_IDLE, gateway.mib("VmRSS")
     yield measure.S3_IDLE_PRIVATE, gateway.mib("RssAnon")
-    small, count = directory / "small", max(WRITERS, work.files // 2)
-    small.write_bytes(os.urandom(SMALL))
-    yield measure.S3_SMALL, count / gateway.put_many(small, "small-", count)
-    gateway.get(f"small-{count - 1:04}", SMALL)
-    for size, metric in measure.S3_PHOTOS.items():
-        small.write_bytes(os.urandom(size))
-        yield metric, PHOTO_COUNT / gateway.put_many(small, f"photo-{size}-", PHOTO_COUNT, writers=1)
-        gateway.get(f"photo-{size}-0000", size)
-    yield from per_gib(lambda: gateway.put(work.large, "large"), work.size, *measure.S3_PUT)
-    measure.evict(directory)
-    yield from per_gib(lambda: gateway.get("large", work.size), work.size, *measure.S3_GET)
+    small = directory / "small"
+    jobs = [(measure.S3_SMALL, SMALL, WRITERS, max(10 * WRITERS, work.files // 2 // work.turns))]
+    jobs += [(metric, size, 1, PHOTO_COUNTS[size]) for size, metric in measure.S3_PHOTOS.items()]
+    for metric, size, writers, count in jobs:
+        for turn in range(work.turns):
+            yield TURN
+            small.write_bytes(os.urandom(size))
+            yield metric, count / gateway.put_many(small, f"small-{size}-{turn}-", count, writers)
+            gateway.get(f"small-{size}-{turn}-{count - 1:04}", size)
+    for turn in range(work.turns):
+        yield TURN
+        yield from per_gib(partial(gateway.put, work.piece, f"large{turn}"), work.piece_size, *measure.S3_PUT)
+        measure.evict(directory)
+        yield from per_gib(partial(gateway.get, f"large{turn}", work.piece_size), work.piece_size, *measure.S3_GET)
     yield measure.S3_PEAK, gateway.mib("VmHWM")
+    yield TURN
 
 
 def pages(gateway: Gateway, cluster: GfsCluster, work: Workload) -> Samples:
@@ -98,8 +104,11 @@ def pages(gateway: Gateway, cluster: GfsCluster, work: Workload) -> Samples:
         cluster.cli("snapshot", "create", "/s3/bench/000", f"/s3/bench/{clones - 1:03}")
         if metric := measure.S3_PAGE.get(clones * 10_000):
             cluster.cli("checkpoint", "now")  # otherwise one may run during the measurement
-            starts = (f"{step * clones // 50:03}/{step * 170:04}" for step in range(50))
-            yield metric, statistics.median(map(gateway.page_ms, starts))
+            starts = [f"{step * clones // 50:03}/{step * 170:04}" for step in range(50)]
+            for turn in range(work.turns):
+                yield TURN
+                yield metric, statistics.median(map(gateway.page_ms, starts[turn::work.turns]))
+            yield TURN
 
 
 def gfs(programs: Path, keys: bool, work: Workload, directory: Path) -> Samples:
