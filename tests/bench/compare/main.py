@@ -165,8 +165,8 @@ def compare(options: argparse.Namespace) -> int:
     for run in range(options.runs):
         for number, work.jobs in enumerate(stages(options.only, run)):
             failed |= run_stage(versions | others, work, root / f"{run}-{number}", run, report)
-    print(f"{options.runs} runs with at least {work.turns} turns, {os.cpu_count()} cores, --mib {options.mib}, "
-          f"--files {options.files}\n\n{report.text()}\n")
+    print(f"--profile {options.profile} --runs {options.runs} --files {options.files} --mib {options.mib}, "
+          f"on {os.cpu_count()} cores\n\n{report.text()}\n")
     if failed:
         print(f"The results of these systems are incomplete, because they have failed: {'; '.join(sorted(failed))}")
     print("\n".join(report.regressions()) or f"No job is more than 15 % slower than with {options.name}.")

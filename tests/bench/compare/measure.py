@@ -82,8 +82,11 @@ MOUNT_JOBS = {job: Metric(f"mount: {name}", unit, True) for job, name, unit in (
 # Each pair is without and with a mount that reads the same tree.
 SHARED_WRITER = (Metric("writer of 4 KiB files, alone", "files/s", True),
                  Metric("writer of 4 KiB files, beside a reader", "files/s", True))
-SHARED_EVENTS = (Metric("from an append to its live event, alone", "ms", False),
-                 Metric("from an append to its live event, beside a reader", "ms", False))
+SHARED_EVENTS = (Metric("from a mkdir to its event, alone", "ms", False),
+                 Metric("from a mkdir to its event, beside a reader", "ms", False))
+SHARED_LIVE = (Metric("from an append to its live event, alone", "ms", False),
+               Metric("from an append to its live event, beside a reader", "ms", False))
+SHARED = (SHARED_WRITER, SHARED_EVENTS, SHARED_LIVE)
 PHOTOS = {300 << 10: "300 KiB", 3 << 20: "3 MiB"}
 PUT_PHOTOS = {size: Metric(f"put in one shell: photos of {name}", "files/s", True) for size, name in PHOTOS.items()}
 S3_PHOTOS = {size: Metric(f"S3 gateway: photos of {name}", "objects/s", True) for size, name in PHOTOS.items()}
@@ -105,7 +108,7 @@ TABLES = {
         SMALL_ONE, SMALL_MANY, *PUT_PHOTOS.values(), APPEND_ONE, APPEND_MANY, APPEND_PIPELINED, LOCAL_STATS,
         LOCAL_APPENDS, FAR_PUT, FAR_GET, CAT_TRIPS, PUT_TRIPS, TREE_GET, TREE_MIRROR),
     "Mount": (*MOUNT_JOBS.values(), MOUNT_PUT),
-    "Beside a reading mount": (*SHARED_WRITER, *SHARED_EVENTS),
+    "Beside a reading mount": tuple(metric for pair in SHARED for metric in pair),
     **{f"Edge profile, {place} client": tuple(metric for (at, _), metric in AT_PLACE.items() if at == place)
        for place in PLACES},
     "Flash wear": tuple(metric for pair in WEAR.values() for metric in pair),

@@ -199,6 +199,8 @@ class Jobs:
             path = self.top / f"large{number}"
             took = seconds_of(lambda: run(["dd", f"if={path}", "of=/dev/null", "bs=1M"]))
             yield MOUNT_JOBS["read cold"], self.inputs.large_size / MIB / took
+            if self.work.turns == 1:  # there is no other file
+                self.mount.make_cold()
             chosen = random.Random(number).sample(range(pages), pages // 16)
             with (self.top / f"large{(number + 1) % self.work.turns}").open("rb", buffering=0) as file:
                 os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_RANDOM)

@@ -126,7 +126,7 @@ class Report:
     def reader_table(self, metrics: Sequence[Metric]) -> str:
         systems = self.measured(metrics)
         rows = [[beside.name, *(spread(self.paired((beside, system), (alone, system))) for system in systems)]
-                for alone, beside in (measure.SHARED_WRITER, measure.SHARED_EVENTS) if beside in metrics]
+                for alone, beside in measure.SHARED if beside in metrics]
         return table(["ratio to the same job alone: median (quartiles)", *systems], rows)
 
     def goals_table(self) -> str:

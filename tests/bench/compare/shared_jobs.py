@@ -1,4 +1,4 @@
-"""What a mount that reads a tree all the time costs a writer in that tree, and the subscribers of its live events.
+"""What a mount that reads a tree all the time costs a writer in that tree, and the subscribers of its events.
 
 Each turn uses a tree that has been quiet, so that the first change meets a lease of the reader. The reader and its
 mount run at idle priority, as if they were on another machine.
@@ -6,18 +6,19 @@ mount run at idle priority, as if they were on another machine.
 
 import contextlib
 import os
+import select
 import signal
 import statistics
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
 import measure
 import mount_systems
 from gfs_cluster import GfsCluster
-from measure import TURN, Failed, Samples
+from measure import TURN, Failed, Metric, Samples
 from mount_jobs import QUIET_SECONDS, wait_until
 from mount_systems import Servers, mounted
 from queue_jobs import running
@@ -27,7 +28,8 @@ from workload import SMALL, Workload
 IDLE_PRIORITY = ("chrt", "--idle", "0")
 TREE_FILES = 20
 WRITE_SECONDS = 1.0  # as long as the leader grants no lease after a conflict, so this is the worst case
-RECORDS, RECORD_PAUSE = 10, 0.03  # the pause is longer than a round in which the leader collects live events
+EVENTS, EVENT_PAUSE = 10, 0.03  # the pause is longer than a round in which the leader collects live events
+CONNECT_SECONDS, EVENT_TIMEOUT = 0.3, 30
 
 
 @contextlib.contextmanager
@@ -54,21 +56,32 @@ def files_per_second(tree: Path) -> float:
     return count / (time.monotonic() - begun)
 
 
-def event_ms(cluster: GfsCluster, tree: Path) -> float:
-    """The time runs from the start of an append, because a lease would delay its acknowledgement too."""
+def median_delay_ms(watcher: subprocess.Popen[bytes], change: Callable[[int], object]) -> float:
+    """The time runs from the start of a change, because a lease would delay its acknowledgement too."""
+    assert watcher.stdout
+    time.sleep(CONNECT_SECONDS)
     delays = []
+    for number in range(EVENTS):
+        begun = time.monotonic()
+        change(number)
+        if not select.select([watcher.stdout], [], [], EVENT_TIMEOUT)[0] or not watcher.stdout.readline():
+            raise Failed(f"the subscriber has received no event within {EVENT_TIMEOUT} s")
+        delays.append(1000 * (time.monotonic() - begun))
+        time.sleep(EVENT_PAUSE)
+    return statistics.median(delays)
+
+
+def event_ms(cluster: GfsCluster, tree: Path) -> float:
+    with running(cluster, "watch", f"/{tree.name}", "--kind", "dir.created") as watcher:
+        return median_delay_ms(watcher, lambda number: (tree / f"new{number}").mkdir())
+
+
+def live_event_ms(cluster: GfsCluster, tree: Path) -> float:
     with running(cluster, "watch", f"/{tree.name}", "--live", "--kind", "file.grown") as watcher, \
             running(cluster, "rappend", f"/{tree.name}/log") as producer:
-        assert watcher.stdout and producer.stdin
-        time.sleep(0.2)  # both connect
-        for _ in range(RECORDS):
-            begun = time.monotonic()
-            producer.stdin.write(b"record\n")
-            if not watcher.stdout.readline():
-                raise Failed("the subscriber has exited")
-            delays.append(1000 * (time.monotonic() - begun))
-            time.sleep(RECORD_PAUSE)
-    return statistics.median(delays)
+        assert producer.stdin
+        write = producer.stdin.write
+        return median_delay_ms(watcher, lambda number: write(b"%d\n" % number))
 
 
 def gfs(programs: Path, work: Workload, directory: Path) -> Samples:
@@ -77,9 +90,10 @@ def gfs(programs: Path, work: Workload, directory: Path) -> Samples:
     with Servers(directory) as servers:
         system = mount_systems.gfs(programs, True, 3, servers, ())
         assert system.cluster
-        jobs = [(measure.SHARED_WRITER, files_per_second)]
+        jobs: list[tuple[tuple[Metric, Metric], Callable[[Path], float]]] = [
+            (measure.SHARED_WRITER, files_per_second), (measure.SHARED_EVENTS, partial(event_ms, system.cluster))]
         if "--live" in system.cluster.cli("help", "watch"):
-            jobs.append((measure.SHARED_EVENTS, partial(event_ms, system.cluster)))
+            jobs.append((measure.SHARED_LIVE, partial(live_event_ms, system.cluster)))
         with mounted(system, directory / "writer") as writer, \
                 mounted(system, directory / "reader", IDLE_PRIORITY) as reader:
             trees = [[f"tree{job}-{number}" for number in range(work.turns)] for job in range(len(jobs))]

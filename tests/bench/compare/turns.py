@@ -38,22 +38,23 @@ def order(items: Sequence[Item], number: int) -> list[Item]:
     return row[::-1] if count % 2 and number // count % 2 else row
 
 
-def own_cpu_seconds() -> float:
-    """The CPU time of the other processes in the benchmark's PID namespace. /proc/stat is too coarse for a short window."""
-    total = 0.0
-    for process in set(filter(str.isdigit, os.listdir("/proc"))) - {str(os.getpid())}:
+def cpu_seconds() -> dict[int, float]:
+    """By each other process in the benchmark's PID namespace. /proc/stat is too coarse for a short window."""
+    seconds = {}
+    for process in {int(name) for name in os.listdir("/proc") if name.isdigit()} - {os.getpid()}:
         with contextlib.suppress(OSError):  # it has exited
-            total += time.clock_gettime(~int(process) << 3 | 2)  # the result of clock_getcpuclockid(3)
-    return total
+            seconds[process] = time.clock_gettime(~process << 3 | 2)  # the result of clock_getcpuclockid(3)
+    return seconds
 
 
 def settle() -> None:
     """Waits until the servers are idle and the page cache is clean, so that background work is billed to no system."""
     deadline = time.monotonic() + SETTLE_SECONDS
     while time.monotonic() < deadline:
-        before, begun = own_cpu_seconds(), time.monotonic()
+        before, begun = cpu_seconds(), time.monotonic()
         time.sleep(IDLE_WINDOW)
-        load = max(0.0, own_cpu_seconds() - before) / (time.monotonic() - begun)  # a process may have exited
+        used = sum(seconds - before.get(process, 0) for process, seconds in cpu_seconds().items())
+        load = used / (time.monotonic() - begun)
         RECENT_LOADS.append(load)
         if load < min(RECENT_LOADS) + IDLE_MARGIN:
             break

@@ -14,7 +14,7 @@ SMALL = 4096
 SMALL_FILES = ((SMALL_ONE, 1, 100), (SMALL_MANY, 16, 400))  # the metric, files at a time, files in a turn
 PHOTO_COUNTS = {300 << 10: 20, 3 << 20: 6}  # in a turn of gfs-cli or curl, by size
 FAR_ROUND_TRIP = 0.020
-TURNS_MIN, TURNS_MAX = 2, 6
+TURNS_MAX = 6
 
 
 @dataclass(frozen=True)
@@ -29,7 +29,7 @@ class TurnSizes:
 
 
 TURN_SIZES = {"fast": TurnSizes(50, 150, 20, 10, {300 << 10: 12, 3 << 20: 4}),
-              "edge": TurnSizes(20, 20, 4, 4, {300 << 10: 4, 3 << 20: 2})}
+              "edge": TurnSizes(20, 40, 4, 4, {300 << 10: 4, 3 << 20: 2})}
 
 
 class Workload:
@@ -40,7 +40,7 @@ class Workload:
     def __init__(self, directory: Path, size: int, files: int, turn: TurnSizes, delay_line: Path) -> None:
         self.size, self.files, self.turn, self.delay_line = size, files, turn, delay_line
         self.jobs: set[str] = set()
-        self.short_turns = max(TURNS_MIN, files // turn.files)
+        self.short_turns = max(1, files // turn.files)
         self.turns = min(TURNS_MAX, self.short_turns)
         self.piece_size = max(1, size // MIB // self.turns) * MIB
         self.large, self.piece, self.tiny = directory / "large", directory / "piece", directory / "tiny"
