@@ -389,6 +389,7 @@ void ChunkServer::Parts::serve() {
   endpoint.serve<&Scrubber::control>(to.scrubber);
   endpoint.serve<&ReservationService::reserve>(to.reservations);
   endpoint.serve<&WriteService::write>(to.writes);
+  endpoint.serve<&WriteService::write_batch>(to.writes);
   endpoint.serve<&WriteService::sync>(to.writes);
   endpoint.serve<&WriteService::add_to_pack>(to.writes);
   endpoint.serve<&WriteService::truncate>(to.writes);

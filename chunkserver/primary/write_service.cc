@@ -48,6 +48,29 @@ Mutation mutation_of(const bus::WriteChunk& ask, RequestId id, const StagedBytes
   return mutation;
 }
 
+// The requests that a batch stands for.
+Result<std::vector<bus::WriteChunk>> writes_of(const bus::WriteBatch& batch) {
+  if (batch.writes.empty() || batch.writes.size() > bus::WriteBatch::kWritesMax) {
+    return fail(Code::invalid_argument, "chunk {}: a batch must have 1 to {} writes, not {}", batch.handle,
+                bus::WriteBatch::kWritesMax, batch.writes.size());
+  }
+  std::vector<bus::WriteChunk> asks;
+  std::uint64_t at = 0;
+  for (const bus::BatchedWrite& one : batch.writes) {
+    if (one.size == 0 || one.size > batch.payload.size() - at) break;
+    bus::WriteChunk ask{batch.handle, batch.version, one.offset, one.size, digest_of(one.crcs), batch.floor};
+    ask.sync = batch.sync && &one == &batch.writes.back();
+    ask.more = !ask.sync;
+    ask.crcs = one.crcs;
+    ask.payload = batch.payload.slice(at, one.size);
+    at += one.size;
+    asks.push_back(std::move(ask));
+  }
+  if (asks.size() == batch.writes.size() && at == batch.payload.size()) return asks;
+  return fail(Code::invalid_argument, "chunk {}: the sizes in a batch do not match its payload of {} bytes",
+              batch.handle, batch.payload.size());
+}
+
 // A write from its arrival until it gets its serial or fails.
 class Unordered {
  public:
@@ -112,6 +135,28 @@ Task<bus::WriteChunk::Reply> WriteService::write(bus::WriteChunk ask, bus::Calle
   Result<bus::WriteChunk::Reply> reply = co_await write_once(std::move(ask), std::move(caller)).outcome();
   reservations_.note_ended(id, reply ? Code::ok : reply.error().code);
   co_return std::move(reply);
+}
+
+Task<bus::WriteBatch::Reply> WriteService::write_batch(bus::WriteBatch ask, bus::Caller caller) {
+  std::vector<Task<bus::WriteChunk::Reply>> writes;
+  std::vector<bus::WriteChunk> asks = co_await writes_of(ask);
+  for (std::size_t i = 0; i < asks.size(); ++i) {
+    caller.request.sequence = ask.writes[i].sequence;
+    writes.push_back(write(std::move(asks[i]), caller));
+  }
+  bus::WriteBatch::Reply reply;
+  for (const Result<bus::WriteChunk::Reply>& one : co_await all_of(std::move(writes))) {
+    reply.codes.push_back(one ? 0 : static_cast<std::uint16_t>(one.error().code));
+    reply.texts.push_back(one ? "" : one.error().message);
+    std::vector<std::string>& why = reply.why.emplace_back();
+    for (const Reason& reason : one ? std::vector<Reason>() : one.error().why)
+      why.insert(why.end(), {reason.server, reason.reason});
+    reply.serials.push_back(one ? one->serial : Serial());
+    reply.lengths.push_back(one ? one->length : 0);
+    reply.synced = one && one->synced;
+    if (one && one->load.disk_us >= reply.load.disk_us) reply.load = one->load;
+  }
+  co_return reply;
 }
 
 Task<bus::WriteChunk::Reply> WriteService::write_once(bus::WriteChunk ask, bus::Caller caller) {

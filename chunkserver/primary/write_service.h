@@ -16,6 +16,7 @@
 #include "bus/endpoint.h"
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/client/open_pack.h"
+#include "bus/messages/client/write_batch.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "chunkserver/primary/primary_order.h"
 #include "chunkserver/primary/reservation_service.h"
@@ -29,6 +30,7 @@ class WriteService {
       : endpoint_(endpoint), disks_(disks), pushes_(pushes), reservations_(reservations), order_(order) {}
 
   Task<bus::WriteChunk::Reply> write(bus::WriteChunk ask, bus::Caller caller);
+  Task<bus::WriteBatch::Reply> write_batch(bus::WriteBatch ask, bus::Caller caller);
   Task<bus::SyncChunk::Reply> sync(bus::SyncChunk ask, bus::Caller caller);
   Task<bus::AddToPack::Reply> add_to_pack(bus::AddToPack ask, bus::Caller caller);
   Task<bus::Done> truncate(bus::TruncateChunk ask, bus::Caller caller);

@@ -24,6 +24,7 @@
 #include "bus/messages/client/trash.h"
 #include "bus/messages/client/tree.h"
 #include "bus/messages/client/work.h"
+#include "bus/messages/client/write_batch.h"
 #include "bus/messages/cluster/chunk_growth.h"
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "bus/messages/cluster/chunkserver_master.h"
@@ -830,6 +831,11 @@ void each_example_message(Visit&& visit) {
   visit("master.list_objects.descending.reply", ListObjects::Reply{{}, "b", true});
   visit("master.report_gateway.page",
         ReportGateway{"pi1:7590", "/a", 100, 3, 1, 70000, 5000, "0.7.0", false, "https://pi1:7591/"});
+  visit("chunk.write_batch", WriteBatch{handle, version, {{71, 65536, 100000, crcs}}, 70, true});
+  visit(
+      "chunk.write_batch.reply",
+      WriteBatch::Reply{
+          {0, 5}, {"", "text"}, {{}, {"server", "reason"}}, {serial, {}}, {165536, 0}, true, {1500, 3, 1 << 20, 200}});
 }
 
 }  // namespace gfs::bus

@@ -173,11 +173,13 @@ class ChunkServer : public Node {
     co_await world_.sleep(10ms);
     if (states->frozen.contains(ask.handle)) co_await fail(Code::not_primary, "chunk {} is frozen", ask.handle);
     if (ask.version != states->version_of(ask.handle)) co_await fail(Code::stale_version, "{} is gone", ask.version);
+    const bool is_attached = takes_payload && !ask.payload.empty();
     for (ChunkServer* member : *members) {
+      if (is_attached) break;
       if (!member->staged.contains(caller.request) || member->staged_for[caller.request] != ask.handle)
         co_await fail(Code::missing_data, "no bytes at {}", member->control);
     }
-    Bytes bytes = staged[caller.request];
+    Bytes bytes = is_attached ? ask.payload : staged[caller.request];
     EXPECT_EQ(bytes.size(), ask.size);
     EXPECT_EQ(digest_of(piece_checksums(ask.offset, bytes)), ask.digest);
     for (ChunkServer* member : *members) {
@@ -188,7 +190,7 @@ class ChunkServer : public Node {
       ++member->times[caller.request];
     }
     co_await after(fault);
-    co_return bus::WriteChunk::Reply{{1}, chunks[ask.handle].size()};
+    co_return bus::WriteChunk::Reply{{1}, chunks[ask.handle].size(), false, takes_payload};
   }
   Task<bus::AppendChunk::Reply> append(bus::AppendChunk ask, bus::Caller caller) {
     appends.push_back({caller.request, ask});
@@ -287,6 +289,7 @@ class ChunkServer : public Node {
 
   const ServerId id;
   bool flips_bits = false;
+  bool takes_payload = false;
   std::set<std::uint64_t> bad_blocks;  // of every chunk
   std::vector<ChunkServer*>* members = nullptr;
   AppendStates* states = nullptr;

@@ -166,6 +166,20 @@ TEST_F(MountCosts, OverwritingPages) {
   EXPECT_EQ(costs_of([this](int) { return overwrite(32); }), "syncs 2, round trips 4");
 }
 
+TEST_F(MountCosts, ThePagesOfASyncShareARequest) {
+  open_file(512 << 10);
+  std::map<std::string, int> requests;
+  scene.network.set_message_faults([&](const std::string&, const std::string&, const bus::Frames& frames) {
+    const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
+    if (envelope && envelope->type != bus::MessageType::reply && envelope->kind.starts_with("chunk."))
+      ++requests[envelope->kind];
+    return bus::SimNetwork::Odds{};
+  });
+  EXPECT_TRUE(world.run(overwrite(32), 60s));
+  scene.network.set_message_faults({});
+  EXPECT_EQ(requests, (std::map<std::string, int>{{"chunk.write_batch", 1}}));
+}
+
 TEST_F(MountCosts, Appending) {
   open_file(0);
   const auto append = [this](int) -> Task<> {

@@ -122,14 +122,13 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
         order.crcs = fragment.crcs;
         order.payload = content.bytes;
       }
-      bus::Peer to = bus::Peer::at(primary.control);
       bus::CallOptions options = context_.one_try(operation.deadline, id);
       options.ticket = operation.layout.ticket;
       wanted.sent();
       const Instant asked = context_.executor.now();
-      written = co_await context_.endpoint.call(std::move(to), std::move(order), options).outcome();
+      written = co_await batcher_.send(primary, std::move(order), std::move(options)).outcome();
       if (written) break;
-      operation.deadline = context_.extended(operation.deadline, asked, bus::WriteChunk::kind);
+      operation.deadline = batcher_.extended(operation.deadline, asked);
       again = written.error().code == Code::missing_data &&
               co_await is_on_its_way(&context_, id, asked, &operation.deadline);
     }

@@ -20,6 +20,7 @@
 #include "client_cli/client/cluster/context.h"
 #include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/io/pace.h"
+#include "client_cli/client/io/write_batcher.h"
 
 namespace gfs::client {
 
@@ -107,6 +108,7 @@ class ChunkWriter {
 
   Context& context_;
   ChunkReader reader_{context_};
+  WriteBatcher batcher_{context_};
   std::set<ServerId> taking_payloads_;  // the primaries that have said so
 };
 

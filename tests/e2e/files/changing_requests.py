@@ -124,7 +124,8 @@ class ChangingRequests:
             self.client.attempt(kind, {field: known[field] for field in FIELDS[kind] & set(known)}, daemon.address)
 
     def chunk_cases(self):
-        kinds = "chunk.reserve", "chunk.write", "chunk.push", "chunk.append", "chunk.add_to_pack", "chunk.sync"
+        kinds = ("chunk.reserve", "chunk.write", "chunk.write_batch", "chunk.push", "chunk.append", "chunk.add_to_pack",
+                 "chunk.sync")
         return {"master.make_readable": self.by_inode(), **dict.fromkeys(kinds, self.send_to_chunks)}
 
     def file_cases(self):
@@ -262,23 +263,26 @@ class ChangingRequests:
             self.send_to_members(kind, layout)
 
     def send_to_members(self, kind, layout):
-        offset = layout["offset"] + (kind == "chunk.push")  # so that the two kinds of writes have different effects
+        offset = layout["offset"] + {"chunk.push": 1, "chunk.write_batch": 2}.get(kind, 0)  # each has its own effect
         crcs = pieces(offset, JUNK)
         write = {"offset": offset, "size": len(JUNK), "digest": digest(crcs), "sync": True}
         now_ms = self.client.ask("master.list_trash", {"limit": 1})["now_ms"]
         fields = {"chunk.reserve": {"size": len(JUNK)},
                   "chunk.write": {**write, "crcs": crcs},
+                  "chunk.write_batch": {"sync": True},
                   "chunk.push": write,
                   "chunk.append": {"sizes": [len(JUNK)], "digest": digest(CRCS), "crcs": CRCS, "asked_ms": now_ms},
                   "chunk.add_to_pack": {"crcs": CRCS},
                   "chunk.sync": {}}[kind]
         body = {"handle": layout["handle"], "version": layout["version"], **fields}
         request = self.client.new_request()
+        if kind == "chunk.write_batch":
+            body["writes"] = [{"sequence": request[1], "offset": offset, "size": len(JUNK), "crcs": crcs}]
         if kind == "chunk.push":
             self.push(layout, {"id": request, "handle": layout["handle"], "offset": offset, "crcs": crcs})
             kind = "chunk.write"
         for member in layout["members"]:
-            self.client.attempt(kind, body, member["control"], JUNK if "crcs" in body else b"", request)
+            self.client.attempt(kind, body, member["control"], JUNK if {"crcs", "writes"} & set(body) else b"", request)
             if kind == "chunk.write":
                 self.client.attempt(kind, {**body, "punch": True}, member["control"])
 

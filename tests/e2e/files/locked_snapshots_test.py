@@ -26,7 +26,7 @@ from harness import SLOW, SOURCE, Cluster, ClusterTest, main, wait_for  # noqa: 
 USAGE, NOT_ALLOWED, PARTLY, REFUSED = 2, 5, 7, 9
 MIB = 1 << 20
 AUDIT = "/.snapshots/audit"
-WRITES = "chunk.write", "chunk.push", "chunk.append", "chunk.add_to_pack"
+WRITES = "chunk.write", "chunk.write_batch", "chunk.push", "chunk.append", "chunk.add_to_pack"
 RESTORED = "type", "mode", "uid", "gid", "target", "xattrs"
 RESTORED_OF_FILES = *RESTORED, "size", "mtime_ms", "mtime_ns", "replicas", "ack", "content"
 # No master or chunkserver takes these as requests at its control address.

@@ -6,6 +6,7 @@
 #include "bus/codec/codec.h"
 #include "bus/envelope.h"
 #include "bus/messages/client/chunkserver.h"
+#include "bus/messages/client/write_batch.h"
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "bus/messages/cluster/chunkserver_master.h"
 
@@ -15,7 +16,7 @@ namespace {
 
 constexpr std::array kGrants = {bus::Configure::kind, bus::PrepareVersion::kind, bus::AdoptVersion::kind,
                                 bus::MakeEqual::kind, bus::AccuseMember::kind};
-constexpr std::array kWrites = {bus::WriteChunk::kind, bus::AppendChunk::kind};
+constexpr std::array kWrites = {bus::WriteChunk::kind, bus::WriteBatch::kind, bus::AppendChunk::kind};
 constexpr std::size_t kAskedMax = 4096;
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <cerrno>
 
+#include "tests/sim/mount/users/numbers.h"
+
 namespace gfs::sim::mounts {
 
 namespace {
@@ -61,6 +63,7 @@ Task<> Images::change(MountProcess& process, Descriptor& file, Image& image) {
   Image& source = images_.at(random_.below(images_.size()));
   if (choice < (image.content.empty() ? 80 : 30) && &source != &image && !source.path.empty())
     co_return co_await copy(process, file, image, source);
+  if (choice >= 45 && choice < 60 && !image.content.empty()) co_return co_await commit_pages(process, file, image);
   if (choice < (image.content.empty() ? 90 : 60)) co_return co_await write(process, file, image);
   if (choice < 65) {
     co_await file.sync();
@@ -81,6 +84,22 @@ Task<> Images::write(MountProcess& process, Descriptor& file, Image& image) {
   process.note(fmt::format("write {} at {}", bytes.size(), offset));
   put(image, offset, bytes);
   co_await file.write(offset, std::move(bytes));
+}
+
+Task<> Images::commit_pages(MountProcess& process, Descriptor& file, Image& image) {
+  constexpr std::uint64_t kPage = 4096;
+  std::map<std::uint64_t, std::string> pages;
+  for (std::uint64_t count = random_.between(2, 24); count > 0; --count)
+    pages[random_.below(image.content.size() / kPage + 2) * kPage] = repeated(random_.next(), kPage);
+  process.note(fmt::format("commit {} pages", pages.size()));
+  for (const auto& [offset, bytes] : pages) {
+    if (offset != pages.begin()->first)
+      image.earlier.pop_back();  // the pages do not overlap, so one state has them all
+    put(image, offset, bytes);
+    co_await file.write(offset, bytes);
+  }
+  co_await file.sync();
+  image.earlier = {image.content};
 }
 
 Task<> Images::copy(MountProcess& process, Descriptor& file, Image& image, Image& source) {

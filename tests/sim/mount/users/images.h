@@ -32,6 +32,8 @@ class Images {
 
   Task<> change(MountProcess& process, Descriptor& file, Image& image);
   Task<> write(MountProcess& process, Descriptor& file, Image& image);
+  // Writes scattered pages and syncs them, as a database does.
+  Task<> commit_pages(MountProcess& process, Descriptor& file, Image& image);
   Task<> copy(MountProcess& process, Descriptor& file, Image& image, Image& source);
   Task<> check(MountProcess& process, const Image& image);
   // Notes a change that is about to be made.
