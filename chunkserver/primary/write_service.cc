@@ -307,7 +307,7 @@ Task<bus::AddToPack::Reply> WriteService::add_to_pack(bus::AddToPack ask, bus::C
   std::vector<std::uint32_t> wire = wire_checksums(offset, mutation.bytes);
   mutation.checksums = wire;
   mutation.digest = digest_of(wire);
-  mutation.sync_follows = size <= kCarriedForSyncMax && chunk->pending.empty();
+  mutation.sync_follows = chunk->pending.empty();
   const std::shared_ptr<OrderedWrite> write =
       co_await order_.order(chunk, std::move(mutation), std::move(wire), Delivery::attached);
   co_await order_.done(chunk, write);

@@ -16,6 +16,8 @@
 //   The same holds after a sync, which the journal records (SyncedRecord). So after a power cut (the journal has another
 //   boot id), every chunk that may have lost bytes is known, and no other one is in doubt. Such a chunk is in doubt
 //   (`suspect`), durably, until a resync: it takes no mutations, and clients cannot read it.
+// * New bytes reach the data file only while the journal has a record of the chunk on the disk, so that recovery
+//   truncates those whose own record is lost.
 // * promise() is a fence: no mutation of a version below the promised one is applied afterwards. `version` stays the
 //   last version in which the replica was equal to all members; adopt() raises it.
 // * A resync gathers blocks in a separate file, `<handle>.copy`, and takes effect with one journal record: completely

@@ -14,6 +14,9 @@ Task<bool> ChunkSyncs::sync_if_quick(ChunkHandle handle) {
   if (MUTANT("carried_sync_skipped")) co_return true;
   const Chunk* chunk = chunks_.look_up(handle);
   if (chunk == nullptr || chunk->bulk_unsynced()) co_return false;
+  // If the last mutation has synced both files, the records that say so are not worth another sync.
+  if (!core_.broken && chunk->committed_lsn <= std::min({chunk->data_synced_lsn, chunk->marked_lsn, chunk->mark_after}))
+    co_return true;
   co_return (co_await sync(handle).outcome()).has_value();
 }
 
@@ -55,7 +58,7 @@ Task<> ChunkSyncs::sync_data(Chunk* chunk) {
 }
 
 // Syncs the data file, which contains all records through `through`, and its name.
-Task<> ChunkSyncs::sync_data_file(Chunk* chunk, Lsn through) {
+Task<> ChunkSyncs::sync_data_file(Chunk* chunk, Lsn through, MutationJournal::Need record) {
   std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
   std::vector<Future<void>> names;
   if (!chunk->name_durable) names = core_.begin_name_syncs(chunk->handle);
@@ -68,7 +71,8 @@ Task<> ChunkSyncs::sync_data_file(Chunk* chunk, Lsn through) {
   chunk->name_durable = true;
   chunk->data_synced_lsn = std::max(chunk->data_synced_lsn, through);
   // Nothing waits for this record: as long as the bytes are unchanged, its loss only makes a start verify them.
-  chunk->durable_record_lsn = core_.journal.append(DurableRecord{chunk->handle, chunk->data_synced_lsn}).lsn;
+  chunk->durable_record_lsn =
+      core_.journal.append(DurableRecord{chunk->handle, chunk->data_synced_lsn}, {}, record).lsn;
 }
 
 Task<> ChunkSyncs::sync_names(Chunk* chunk) { co_await core_.await_syncs(core_.begin_name_syncs(chunk->handle)); }

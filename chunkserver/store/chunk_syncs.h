@@ -15,7 +15,7 @@ class ChunkSyncs {
 
   // Returns when everything written before the call is on the disk.
   Task<std::uint64_t> sync(ChunkHandle handle);
-  // The same, but only if the journal has all unsynced bytes. Returns whether it has synced, and never fails.
+  // The same, but only if the data file needs no sync. Returns whether it has synced, and never fails.
   Task<bool> sync_if_quick(ChunkHandle handle);
   // Call from time to time. Syncs chunks that have not changed since the call before, and records that they are synced.
   Task<> settle_rested();
@@ -25,8 +25,9 @@ class ChunkSyncs {
   // The same, but returns at once if that record is on the disk.
   Task<> sync_record(Chunk* chunk, Lsn lsn);
   Task<> sync_data(Chunk* chunk);
-  Task<> sync_data_file(Chunk* chunk, Lsn through);
+  Task<> sync_data_file(Chunk* chunk, Lsn through, MutationJournal::Need record = MutationJournal::Need::written);
   Task<> sync_names(Chunk* chunk);
+  void note_synced(Chunk* chunk, Lsn through);
   // Call directly before the record of a mutation or copy that changes synced bytes. Without the record of that sync, recovery
   // would verify the earlier writes, find them changed, and drop them.
   void repeat_failed_durable_record(Chunk* chunk);
@@ -35,7 +36,6 @@ class ChunkSyncs {
   Task<std::uint64_t> sync_now(ChunkHandle handle);
   Task<> sync_records();
   Task<> sync_data_once(Chunk* chunk);
-  void note_synced(Chunk* chunk, Lsn through);
   Task<> settle_rested_now();
   Task<> settle_rested_chunk(ChunkHandle handle, Lsn lsn);
 

@@ -31,6 +31,15 @@ bool worth_carrying(const Chunk& chunk, const Mutation& mutation) {
   return mutation.bytes.size() <= (streams ? kAlwaysCarriedMax : kCarriedMax);
 }
 
+// Whether a start after a power cut would find a mutation of the chunk in the journal. It then truncates the data file
+// to the chunk's length, so new bytes may reach the disk before their own record. A metadata file that is being written
+// makes the earlier records obsolete.
+bool is_truncated_by_recovery(const Chunk& chunk) {
+  if (MUTANT("bytes_before_any_record")) return true;
+  return chunk.meta_lsn < chunk.committed_lsn && chunk.committed_lsn <= chunk.marked_lsn &&
+         chunk.activity->meta.available() > 0;
+}
+
 // Whether a mutation in flight changes a block of the range.
 bool is_changing(const Activity& activity, std::uint64_t offset, std::uint64_t size) {
   return std::ranges::any_of(activity.in_flight, [&](const std::shared_ptr<InFlight>& entry) {
@@ -140,6 +149,8 @@ struct ChunkWrites::Write {
   std::uint64_t failures = 0;  // of the chunk's mutations, when this one got its turn
   Effect effect = Effect::none;
   std::shared_ptr<MutationJournal::Sequel> sequel = nullptr;
+  bool syncs_both_files = false;  // before it is committed
+  bool is_ahead_of_mark = false;  // its bytes do not wait until the chunk is marked
 
   bool overwrites() const { return effect == Effect::fill || effect == Effect::overlay || effect == Effect::overwrite; }
   bool discards() const { return effect == Effect::cut || effect == Effect::punch; }
@@ -331,11 +342,15 @@ Future<void> ChunkWrites::record(Write& write) {
   intent.carries_bytes = !mutation.bytes.empty() &&
                          (write.runs_alone() || write.effect == Effect::overlay || worth_carrying(*chunk, mutation));
   if (write.effect == Effect::extend && intent.carries_bytes) write.sequel = sequel_for(*chunk, mutation);
+  write.syncs_both_files = mutation.sync_follows && mutation.what == MutationKind::write && !intent.carries_bytes &&
+                           mutation.offset == chunk->length && chunk->activity->in_flight.empty() &&
+                           !chunk->bulk_unsynced();
+  write.is_ahead_of_mark = write.syncs_both_files && is_truncated_by_recovery(*chunk);
   const bool is_marked = chunk->marked();
   // Only the last of several overwrites asks for the sync, so that they share it.
   const bool needs_sync = write.overwrites()
                               ? mutation.sync_follows && (!is_marked || mutation.offset < chunk->durable_length)
-                              : !is_marked;
+                              : !is_marked && !write.is_ahead_of_mark;
   using Need = MutationJournal::Need;
   if (write.changes_old_bytes()) syncs_.repeat_failed_durable_record(chunk);
   MutationJournal::Appended appended = core_.journal.append(intent, intent.carries_bytes ? mutation.bytes : Bytes{},
@@ -355,9 +370,8 @@ Task<bool> ChunkWrites::carry_out(Write* write, Future<void> recorded) {
   if (done && write->overwrites()) {
     const bool fills = write->effect == Effect::fill;
     if (fills) PROBE("a write filled a hole");
-    if (!fills || !MUTANT("fill_before_its_record"))
-      done = co_await wait_to_overwrite(chunk, entry.lsn, write->mutation.offset).outcome();
-  } else if (done && (write->discards() || !chunk->marked())) {
+    if (!fills || !MUTANT("fill_before_its_record")) done = co_await wait_to_overwrite(*write).outcome();
+  } else if (done && (write->discards() || (!chunk->marked() && !write->is_ahead_of_mark))) {
     done = co_await syncs_.sync_record(chunk, entry.lsn).outcome();
   }
   bool touches_old_bytes = false;
@@ -378,8 +392,10 @@ Task<bool> ChunkWrites::carry_out(Write* write, Future<void> recorded) {
   }
   if (!done) entry.failed = done.error();
   entry.finished = true;
-  if (touches_old_bytes) activity.overwriting = false;
+  // Readers wait until the checksums of all bytes that were written together are committed.
+  if (touches_old_bytes) activity.overwriting = activity.in_flight.size() > 1 && activity.in_flight[1]->put;
   settle(chunk);
+  if (done && write->syncs_both_files) syncs_.note_synced(chunk, entry.lsn);
   co_return touches_old_bytes;
 }
 
@@ -388,14 +404,51 @@ Task<> ChunkWrites::change_file(const Write& write) {
   const Mutation& mutation = write.mutation;
   const auto& in_flight = chunk->activity->in_flight;
   CHECK(write.effect != Effect::extend || mutation.offset >= chunk->length, "new bytes follow the committed ones");
+  if (write.syncs_both_files) return put_and_sync(write);
   if (write.puts_new_bytes()) return core_.put_new_bytes(chunk, mutation.offset, mutation.bytes);
   if (write.effect == Effect::extend) return put_appended(chunk, mutation.offset, mutation.bytes);
   CHECK(in_flight.front() == write.entry, "old bytes change only after all earlier mutations are committed");
   CHECK(!write.runs_alone() || in_flight.size() == 1, "no mutation is planned on top of one that runs alone");
+  if (write.effect == Effect::overlay) return put_overlays(write);
   if (write.overwrites()) return core_.put_bytes(chunk, mutation.offset, mutation.bytes);
   if (write.effect == Effect::punch) return punch_file(chunk, mutation.offset, mutation.hole_size, write.entry->lsn);
   CHECK(write.entry->change.length <= chunk->length, "a truncation never extends a chunk");
   return cut_file(chunk, write.entry->change.length, write.entry->lsn);
+}
+
+// A power cut may leave the record without the bytes, or the bytes without the record. Recovery drops the write in both
+// cases, which is safe because it is committed only after both syncs.
+Task<> ChunkWrites::put_and_sync(const Write& write) {
+  if (write.is_ahead_of_mark) PROBE("a write was synced together with its record");
+  std::vector<Task<>> both;
+  both.push_back(put_and_sync_data(write));
+  both.push_back(syncs_.sync_record(write.chunk, write.entry->lsn));
+  for (Result<>& done : co_await all_of(std::move(both))) co_await std::move(done);
+  write.chunk->durable_length = write.entry->change.length;
+}
+
+Task<> ChunkWrites::put_and_sync_data(const Write& write) {
+  const auto sync = [&] {
+    return syncs_.sync_data_file(write.chunk, write.entry->lsn, MutationJournal::Need::nothing);
+  };
+  if (MUTANT("synced_before_its_bytes")) co_await sync();
+  co_await core_.put_new_bytes(write.chunk, write.mutation.offset, write.mutation.bytes);
+  if (!MUTANT("synced_before_its_bytes")) co_await sync();
+}
+
+// The writes stop at the first failure, so the overlays after a failed one leave the file as it is.
+Task<> ChunkWrites::put_overlays(const Write& write) {
+  if (write.entry->put) co_return co_await Result<>(*write.entry->put);
+  const std::shared_ptr<File> file = co_await core_.files.open(write.chunk->handle, true);
+  const auto& in_flight = write.chunk->activity->in_flight;
+  std::vector<File::Step> steps{{file, write.mutation.offset, write.mutation.bytes}};
+  for (std::size_t i = 1; i < in_flight.size() && !in_flight[i]->bytes.empty(); ++i)
+    steps.push_back({file, in_flight[i]->record.offset, in_flight[i]->bytes});
+  if (steps.size() > 1) PROBE("overwrites were written together");
+  const File::StepsDone done = co_await file->run(std::move(steps));
+  if (done.count == 0) co_await fail(*done.error);
+  for (std::size_t i = 1; i < done.count; ++i) in_flight[i]->put = Result<>();
+  if (done.error) in_flight[done.count]->put = Result<>(fail(*done.error));
 }
 
 // Only where nothing must be decided between the record and the bytes: no earlier mutation can still fail.
@@ -462,7 +515,10 @@ Task<std::map<std::uint32_t, Bytes>> ChunkWrites::old_blocks(Chunk* chunk, std::
 
 // Old bytes that no journal record can restore are changed only when this record is on the disk. The old bytes may become
 // durable while the overwrite waits for its turn.
-Task<> ChunkWrites::wait_to_overwrite(Chunk* chunk, Lsn lsn, std::uint64_t offset) {
+Task<> ChunkWrites::wait_to_overwrite(const Write& write) {
+  Chunk* chunk = write.chunk;
+  const Lsn lsn = write.entry->lsn;
+  const std::uint64_t offset = write.mutation.offset;
   Activity& activity = *chunk->activity;
   for (bool is_synced = MUTANT("overwrite_rides_earlier_sync") && activity.in_flight.size() > 1; !activity.failing;) {
     if (!is_synced && (offset < std::max(chunk->durable_length, chunk->hole_end) || !chunk->marked())) {
@@ -473,7 +529,11 @@ Task<> ChunkWrites::wait_to_overwrite(Chunk* chunk, Lsn lsn, std::uint64_t offse
       }
       co_await syncs_.sync_record(chunk, lsn);
       is_synced = true;
+      // Lets the other overlays of this sync get ready, so that put_overlays() finds them.
+      if (write.effect == Effect::overlay && activity.in_flight.size() > 1 && activity.in_flight.front() == write.entry)
+        co_await core_.executor.sleep(Duration::zero());
     } else if (activity.in_flight.front()->lsn != lsn) {
+      if (is_synced && write.effect == Effect::overlay) write.entry->bytes = write.mutation.bytes;
       co_await activity.advanced.wait();
     } else {
       break;

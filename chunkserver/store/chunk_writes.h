@@ -79,6 +79,11 @@ class ChunkWrites {
   // Changes the data file when that is safe, and settles the mutation. Returns whether it has touched old bytes.
   Task<bool> carry_out(Write* write, Future<void> recorded);
   Task<> change_file(const Write& write);
+  // Writes bytes that the journal does not carry, and syncs the data file and the journal concurrently.
+  Task<> put_and_sync(const Write& write);
+  Task<> put_and_sync_data(const Write& write);
+  // Writes an overlay's bytes, and in the same trip to the disk those of the overlays that wait behind it.
+  Task<> put_overlays(const Write& write);
   // For a small append: its bytes, to be written in one step with its record. Null: they cannot.
   std::shared_ptr<MutationJournal::Sequel> sequel_for(const Chunk& chunk, const Mutation& mutation);
   Result<> check_order(const Chunk& chunk, const Mutation& mutation) const;
@@ -86,7 +91,7 @@ class ChunkWrites {
   // The blocks that a write covers only in part, as the mutations in flight will leave them.
   Task<std::map<std::uint32_t, Bytes>> old_blocks(Chunk* chunk, std::uint64_t offset, std::uint64_t size);
   // Waits until the overwrite may change the data file, or an earlier one has failed.
-  Task<> wait_to_overwrite(Chunk* chunk, Lsn lsn, std::uint64_t offset);
+  Task<> wait_to_overwrite(const Write& write);
   Task<BlockChange> plan_cut(Chunk* chunk, std::uint64_t length);
   // For small appends: those that arrive while one is being written are written together.
   Task<> put_appended(Chunk* chunk, std::uint64_t offset, Bytes bytes);

@@ -88,8 +88,8 @@ TEST_F(MountCosts, CreatingAPhoto) {
     return costs_of([this, size](int round) { return store(std::to_string(round), size); });
   };
   EXPECT_EQ(costs_at(200 << 10), "syncs 3, round trips 7");
-  EXPECT_EQ(costs_at(300 << 10), "syncs 5, round trips 8");
-  EXPECT_EQ(costs_at(1 << 20), "syncs 5, round trips 8");
+  EXPECT_EQ(costs_at(300 << 10), "syncs 3, round trips 7");
+  EXPECT_EQ(costs_at(1 << 20), "syncs 3, round trips 7");
   EXPECT_EQ(costs_at(2 << 20), "syncs 6, round trips 16");
   ASSERT_TRUE(world.run(store("edited", 300 << 10), 60s));
   ASSERT_TRUE(world.run(add_line("edited"), 60s));

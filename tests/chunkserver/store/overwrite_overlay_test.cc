@@ -28,6 +28,10 @@ struct SharedSync : StoreTest {
     }
   }
 
+  bool run_until_written(std::uint64_t pages) {
+    return world.run_until([&] { return platter->read_now(data_path(kChunk)) == states.at(pages); }, 10s);
+  }
+
   std::vector<std::string> states;  // of the chunk after each overwrite
   std::size_t acknowledged = 0;
   TaskGroup writers;
@@ -70,13 +74,21 @@ TEST_F(SharedSync, ARecordIsNotReplayedWithoutTheOneBeforeIt) {
 
 TEST_F(SharedSync, AfterAFailedOverwriteNoLaterOneIsApplied) {
   begin(1);
-  ASSERT_TRUE(world.run_until([this] { return acknowledged >= kPages / 2; }, 10s));
+  ASSERT_TRUE(run_until_written(kPages / 2));
   platter->set_faults({.read_only = true});
   world.run_for(1ms);
   platter->set_faults({});
   ASSERT_TRUE(world.run_until([this] { return writers.empty(); }, 10s));
-  EXPECT_LT(acknowledged, kPages);
+  EXPECT_EQ(acknowledged, kPages / 2);
   EXPECT_TRUE(read_all() == states[acknowledged]);
+}
+
+TEST_F(SharedSync, AReaderWaitsForAllPagesThatAreWrittenTogether) {
+  begin(1);
+  ASSERT_TRUE(run_until_written(kPages / 2));
+  EXPECT_EQ(acknowledged, 0);
+  EXPECT_TRUE(read_all() == states.back());
+  EXPECT_FALSE(info().damaged);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "tests/sim/mount/users/dead_writer.h"
 #include "tests/sim/mount/users/documents.h"
 #include "tests/sim/mount/users/images.h"
+#include "tests/sim/mount/users/photos.h"
 #include "tests/sim/mount/users/private_tree.h"
 #include "tests/sim/mount/users/quiet_trees.h"
 #include "tests/sim/mount/users/removed_files.h"
@@ -40,11 +41,13 @@ Plan plan_with_mounts(Plan plan) {
   plan.heartbeat = 1s;
   plan.deadline = std::max<Duration>(plan.deadline, 4s);
   if (random.chance(0.2)) plan.events_kept = plan.checkpoint_after = 4 << 10;
+  if (plan.procedures.contains("photos")) plan.chunk_size = Photos::kChunkSizeMin;
   if (!plan.procedures.empty()) return plan;
   for (const char* user : {"tree", "log", "counters", "documents", "common", "races", "snapshots", "removed",
                            "truncations", "dead_writer", "images", "quiet"}) {
     if (random.chance(0.55)) plan.procedures.insert(user);
   }
+  if (plan.chunk_size >= Photos::kChunkSizeMin && random.chance(0.7)) plan.procedures.insert("photos");
   return plan;
 }
 
@@ -90,6 +93,7 @@ class MountScenario {
   CommonTree common_{scene, random_.next()};
   RemovedFiles removed_{scene, random_.next()};
   RotatedLog rotated_{scene, random_.next()};
+  Photos photos_{scene, scene.plan.seed};
   std::uint64_t lives_ = 0, cached_items_ = 0;
   Mounts mounts_;
   MountFaults faults_{scene, mounts_};
@@ -152,6 +156,7 @@ void MountScenario::start_mount(int number) {
   process.note("starts");
   if (runs("tree")) process.run("posix", 1s, std::bind_front(&PrivateTree::round, &trees_[number]));
   if (runs("images")) process.run("posix", 4s, std::bind_front(&Images::round, &images_[number]));
+  if (runs("photos")) process.run("posix", 3s, std::bind_front(&Photos::round, &photos_));
   if (runs("log")) process.run("append", 3s, std::bind_front(&SharedLog::round, &log_));
   if (runs("documents")) process.run("caches", 2s, std::bind_front(&Documents::round, &documents_));
   if (runs("common")) process.run("caches", 1s, std::bind_front(&CommonTree::round, &common_));
@@ -221,6 +226,7 @@ Task<> MountScenario::check_files() {
     checks.push_back(images_[i].check_from_outside());
     checks.push_back(check_contents(scene, *mounts_[i], "common"));
   }
+  checks.push_back(photos_.check_from_outside());
   checks.push_back(log_.check_from_outside());
   checks.push_back(counters_.check_from_outside());
   for (Result<>& done : co_await all_of(std::move(checks))) co_await std::move(done);
