@@ -2,29 +2,21 @@
 
 #include <malloc.h>
 #include <pthread.h>
-#include <sched.h>
 #include <sys/resource.h>
 
 #include <algorithm>
 #include <atomic>
 #include <memory>
 #include <mutex>
-#include <thread>
 
 #include "base/check.h"
+#include "base/runtime/cores.h"
 
 namespace gfs::bus {
 
 namespace {
 
 constexpr int kSocketsMax = 8192;  // libzmq's default is 1023; each costs an eventfd
-
-// A container may have fewer cores than its host.
-unsigned usable_cores() {
-  cpu_set_t allowed;
-  if (::sched_getaffinity(0, sizeof allowed, &allowed) != 0) return std::thread::hardware_concurrency();
-  return static_cast<unsigned>(CPU_COUNT(&allowed));
-}
 
 // The I/O threads for each direction of bulk data, besides the one for everything else. Fewer than four cores get none.
 unsigned bulk_threads() {
