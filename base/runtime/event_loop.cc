@@ -1,5 +1,6 @@
 #include "base/runtime/event_loop.h"
 
+#include <sched.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <time.h>
@@ -12,9 +13,12 @@
 #include <deque>
 #include <map>
 #include <mutex>
+#include <span>
 #include <vector>
 
 #include "base/check.h"
+#include "base/runtime/busy_polling.h"
+#include "base/runtime/cores.h"
 #include "base/runtime/unique_fd.h"
 
 namespace gfs {
@@ -26,6 +30,8 @@ constexpr Duration kLongestSleep = 1s;
 
 constexpr Duration kNamedStall = 50ms;
 
+constexpr int kPollsMax = 2000;  // before one sleep
+
 // Cancelled timers stay in the heap until there are this many, and more than live ones.
 constexpr std::size_t kCancelledKept = 64;
 
@@ -34,6 +40,8 @@ Duration read_clock(clockid_t clock) {
   clock_gettime(clock, &time);
   return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
+
+Instant boot_time() { return Instant(read_clock(CLOCK_BOOTTIME)); }
 
 // Timers in the order of (instant, sequence). A callback is in a slot. Its id has the number of the slot and how often
 // the slot was used, so the id of a timer that ran or was cancelled matches no other one.
@@ -212,6 +220,26 @@ struct EventLoop::Parts {
     return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(sleep).count());
   }
 
+  // Returns the number of events, which is 0 after a timeout, or -1 after a signal.
+  int wait(std::span<epoll_event> events, int timeout) const {
+    const int count = epoll_wait(epoll.get(), events.data(), static_cast<int>(events.size()), timeout);
+    CHECK(count >= 0 || errno == EINTR, "epoll_wait only fails by interruption");
+    return count;
+  }
+  // Like wait(), until the next timer is due. Polls first if that is likely to succeed.
+  int poll_or_wait(std::span<epoll_event> events, Instant now) {
+    const Instant end = now + BusyPolling::kWindow;
+    // The count bounds the polling if the clock stands still, as under faketime.
+    for (int left = kPollsMax; left > 0 && now < end && polling->should_poll(now); --left) {
+      sched_yield();
+      const int count = wait(events, 0);
+      const Instant begun = std::exchange(now, boot_time());
+      polling->note_poll(begun, now);
+      if (count != 0 || timeout_ms(false, now) == 0) return count;
+    }
+    return wait(events, timeout_ms(false, now));
+  }
+
   // `asleep`: the loop woke up so much later than it had asked for.
   void note_stall(Duration stall, bool asleep) {
     longest_stall = std::max(longest_stall, stall);
@@ -232,6 +260,7 @@ struct EventLoop::Parts {
   std::map<WatchId, Watch> watches;
   std::map<HookId, std::shared_ptr<std::function<bool()>>> hooks;
   std::uint64_t last_id = 0;
+  std::optional<BusyPolling> polling;
   Duration longest_stall{};
   Stalls stalls;
   std::function<void(Duration, const std::string&)> stall_observer;
@@ -257,7 +286,7 @@ EventLoop::~EventLoop() {
   }
 }
 
-Instant EventLoop::now() const { return Instant(read_clock(CLOCK_BOOTTIME)); }
+Instant EventLoop::now() const { return boot_time(); }
 
 WallMs EventLoop::wall_now() const { return to_ms(read_clock(CLOCK_REALTIME)); }
 
@@ -304,9 +333,10 @@ void EventLoop::run() {
     Instant before = now();
     parts_->note_stall(before - looked, false);
     int timeout = parts_->timeout_ms(busy, before);
-    int count = epoll_wait(parts_->epoll.get(), events.data(), static_cast<int>(events.size()), timeout);
-    CHECK(count >= 0 || errno == EINTR, "epoll_wait only fails by interruption");
+    const bool may_poll = parts_->polling && timeout != 0;
+    int count = may_poll ? parts_->poll_or_wait(events, before) : parts_->wait(events, timeout);
     looked = now();
+    if (may_poll) parts_->polling->note_wait(looked - before);
     forget_activities();
     if (timeout >= 0) parts_->note_stall(looked - before - std::chrono::milliseconds(timeout), true);
     for (int i = 0; i < count; ++i) {  // all of them, even when stopping: an edge comes only once
@@ -327,6 +357,11 @@ void EventLoop::run() {
 void EventLoop::stop() {
   parts_->stop.store(true, std::memory_order_release);
   parts_->wake_up();
+}
+
+// On a single core, polling could only delay the threads that produce the next event.
+void EventLoop::allow_busy_polling() {
+  if (usable_cores() > 1) parts_->polling.emplace();
 }
 
 EventLoop::WatchId EventLoop::watch(int descriptor, bool edge_triggered, std::function<void()> readable) {

@@ -130,6 +130,30 @@ TEST_F(LoopTest, CallbacksOfEachThreadKeepTheirOrder) {
   EXPECT_EQ(arrived, kThreads * kPosts);
 }
 
+// Each event comes only after the previous one was handled, so it finds the loop polling or about to sleep.
+TEST_F(LoopTest, BusyPollingLosesNoEdgeAndNoTimer) {
+  constexpr int kRounds = 200;
+  loop_.allow_busy_polling();
+  const int handled = eventfd(0, EFD_SEMAPHORE | EFD_CLOEXEC);
+  int arrived = 0;
+  const auto on_event = [&] {
+    eventfd_write(handled, 1);
+    if (++arrived == kRounds) loop_.after(100us, [&] { loop_.stop(); });
+  };
+  std::thread peer([&] {
+    for (int i = 0; i < kRounds; ++i) {
+      loop_.post_from_any_thread(on_event);
+      eventfd_t one = 0;
+      eventfd_read(handled, &one);
+    }
+  });
+  run();
+  eventfd_write(handled, kRounds);  // lets the peer finish after a failure
+  peer.join();
+  close(handled);
+  EXPECT_EQ(arrived, kRounds);
+}
+
 TEST_F(LoopTest, ALevelTriggeredWatchIsCalledUntilRead) {
   int descriptor = eventfd(1, EFD_NONBLOCK | EFD_CLOEXEC);
   int told = 0;
