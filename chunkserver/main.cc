@@ -80,6 +80,7 @@ void wait_for_disk_and_address(const Options& options) {
 int run(const Options& options, Settings settings) {
   EventLoop loop;
   stop_on_signals(loop);
+  loop.allow_busy_polling();
   ServiceReporter reporter(loop, ServiceReporter::Ready::after_grace);
   bus::Monitor monitor(loop, "chunkserver", options.advertise.empty() ? options.listen : options.advertise,
                        options.monitor);

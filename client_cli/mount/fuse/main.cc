@@ -149,6 +149,7 @@ int close_volume(EventLoop& loop, Volume& volume, const Options& options) {
 int serve_mount(Options options, Settings settings, const std::optional<Background>& background) {
   EventLoop& loop = *new EventLoop;  // never destroyed: a signal may stop it until the process ends
   stop_on_signals(loop);
+  loop.allow_busy_polling();
   Random random(Random::seed_from_machine());
   const std::shared_ptr<bus::Keyring> keys = settings.client.keys;  // outlives the bus
   bus::ZmqBus bus(loop, random, client::bus_limits(settings.client));
