@@ -11,7 +11,6 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr const char* kMarksPath = "journal_marks";
-constexpr Duration kCollected = std::chrono::milliseconds(bus::MarkJournals::kCollectedMs);  // by the leader
 
 }  // namespace
 
@@ -49,7 +48,7 @@ Task<> JournalMarks::load() {
 }
 
 Task<> JournalMarks::save_changes() {
-  co_await executor_.sleep(kCollected + 20ms);  // a transaction has further marks
+  co_await executor_.sleep(20ms);  // a transaction has three marks
   while (std::exchange(changed_, false)) {
     const Bytes packed = bus::encode(kept_);
     std::string text;
@@ -58,7 +57,7 @@ Task<> JournalMarks::save_changes() {
     const Result<> saved = co_await replace_small(disk_, kMarksPath, std::move(text)).outcome();
     if (!saved) log::write_limited(log::Level::warn, "journal_marks_not_written", {{"why", saved.error().text()}});
     changed_ = changed_ || !saved;
-    next_save_ = std::max(next_save_, executor_.now() - 1min) + 1s - kCollected;
+    next_save_ = std::max(next_save_, executor_.now() - 1min) + 1s;
     co_await executor_.sleep_until(saved ? next_save_ : executor_.now() + 10s);
   }
 }

@@ -1,7 +1,7 @@
 // JournalMarks: keeps what the master reports of the journals of databases (master/backup/stale_journals.h).
 //
-// DATA/journal_marks: a CRC32C, and a bus::MarkJournals::Reply. A mark is saved within a second of its change, and
-// frequent marks share a save.
+// DATA/journal_marks: a CRC32C, and a bus::MarkJournals::Reply. It is replaced immediately, but on average at most once
+// a second.
 //
 // Owned by ChunkServer; lives on its executor's thread.
 #pragma once

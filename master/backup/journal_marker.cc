@@ -5,6 +5,13 @@
 
 namespace gfs::master {
 
+namespace {
+
+constexpr Duration kMarkDelay = 100ms;
+constexpr std::uint32_t kRollbackJournal = 0;  // as Mark::companion
+
+}  // namespace
+
 void JournalMarker::note(const std::vector<bus::Event>& events) {
   if (state_.level() < kLevelOfRestorePoints) return;
   for (const bus::Event& event : events) {
@@ -12,7 +19,8 @@ void JournalMarker::note(const std::vector<bus::Event>& events) {
         (event.kind == "file.truncated" && event.size == 0))
       note_boundary(event);
     const bool is_written = event.kind == "file.changed" || event.kind == "file.grown";
-    if (is_written) note_change(event.inode);
+    if (event.kind == "file.grown") note_growth(event.inode);
+    if (is_written) note_change(event.inode, event.index);
     if (!is_written && event.kind != "file.complete" && event.kind != "file.renamed") continue;
     unpack_database_of(event.kind == "file.renamed" ? event.target : event.path);
     // A mirror copies a database after its journals.
@@ -22,6 +30,7 @@ void JournalMarker::note(const std::vector<bus::Event>& events) {
 }
 
 void JournalMarker::note_boundary(const bus::Event& event) {
+  const bool was_short = short_.erase(event.inode) > 0;
   const std::optional<std::string> main = main_file_of(event.path);
   if (!main || !is_copied_companion(event.path) || event.reason == "expired") return;
   const Result<InodeId> database = state_.names().find(*main);
@@ -30,13 +39,26 @@ void JournalMarker::note_boundary(const bus::Event& event) {
   const auto companion = static_cast<std::uint32_t>(std::ranges::find(names, event.path) - names.begin());
   Mark mark{*database, companion};
   (event.kind == "file.created" ? mark.began : mark.ended) = bus::stamp_of(event.epoch, event.index);
-  add(mark);
+  if (mark.began != 0 && companion == kRollbackJournal) {
+    if (short_.size() >= bus::MarkJournals::kMarksMax) short_.clear();
+    short_[event.inode] = {};
+  }
+  add(mark, was_short && event.kind == "file.removed" ? Due::soon : Due::now);
 }
 
-void JournalMarker::note_change(InodeId database) {
+void JournalMarker::note_growth(InodeId journal) {
+  const auto found = short_.find(journal);
+  if (found != short_.end() && std::exchange(found->second.has_grown, true)) short_.erase(found);
+}
+
+void JournalMarker::note_change(InodeId database, std::uint64_t index) {
   for (const auto& [companion, journal] : journals_of(state_.names(), database)) {
     const Inode& inode = *state_.names().inode(journal);
-    add({database, companion, 0, inode.ctime_ns});
+    if (const auto found = short_.find(journal); found != short_.end()) {
+      const std::uint64_t before = std::exchange(found->second.applied_at, index);
+      if (before != 0 && before != index) short_.erase(found);  // the journal is used again
+    }
+    add({database, companion, 0, inode.ctime_ns}, short_.contains(journal) ? Due::soon : Due::now);
   }
 }
 
@@ -60,36 +82,47 @@ void JournalMarker::unpack(InodeId database) {
                [this, database](const Result<ChunkHandle>&) { unpacking_.erase(database); });
 }
 
-void JournalMarker::add(Mark mark) {
+void JournalMarker::add(Mark mark, Due due) {
   const std::optional<Chunk> chunk = state_.chunks().find(state_.chunks().at(mark.database, 0));
   if (!chunk || state_.chunks().part(mark.database)) return;
   const Key key{mark.database, mark.companion, mark.ended != 0, mark.began != 0};
   for (const ServerId server : chunk->configuration.members) {
-    const auto [marks, is_idle] = unsent_.try_emplace(server);
-    if (marks->second.size() < bus::MarkJournals::kMarksMax) marks->second[key] = mark;
-    if (is_idle) tasks_.spawn(send(server));
+    Unsent& unsent = unsent_[server];
+    if (unsent.marks.size() < bus::MarkJournals::kMarksMax) unsent.marks[key] = mark;
+    Executor& executor = endpoint_.executor();
+    if (due == Due::now) {
+      send_now(server);
+    } else if (!unsent.timer) {
+      unsent.timer.emplace(executor, executor.now() + kMarkDelay, [this, server] { send_now(server); });
+    }
   }
 }
 
+void JournalMarker::send_now(ServerId server) {
+  Unsent& unsent = unsent_.at(server);
+  unsent.is_due = true;
+  if (!std::exchange(unsent.is_sending, true)) tasks_.spawn(send(server));
+}
+
 Task<> JournalMarker::send(ServerId server) {
-  while (!unsent_.at(server).empty() && servers_.find(server) != nullptr) {
-    std::map<Key, Mark> marks = std::exchange(unsent_.at(server), {});
+  Unsent& unsent = unsent_.at(server);
+  while (std::exchange(unsent.is_due, false) && servers_.find(server) != nullptr) {
+    std::map<Key, Mark> marks = std::exchange(unsent.marks, {});
+    unsent.timer.reset();
     bus::MarkJournals ask;
     for (const auto& [key, mark] : marks) ask.marks.push_back(mark);
     const bus::Peer peer = bus::Peer::on(servers_.find(server)->route);
     if (servers_.find(server)->registered()) {
       const auto sent = co_await endpoint_.call(peer, std::move(ask)).outcome();
-      if (sent || sent.error().code == Code::unknown_kind) {
-        co_await endpoint_.executor().sleep(std::chrono::milliseconds(bus::MarkJournals::kCollectedMs));
-        continue;
-      }
+      if (sent || sent.error().code == Code::unknown_kind) continue;
     }
-    std::map<Key, Mark>& later = unsent_.at(server);
-    later.merge(marks);
-    while (later.size() > bus::MarkJournals::kMarksMax) later.erase(later.begin());
+    unsent.marks.merge(marks);
+    while (unsent.marks.size() > bus::MarkJournals::kMarksMax) unsent.marks.erase(unsent.marks.begin());
+    unsent.is_due = true;
     co_await endpoint_.executor().sleep(1s);
   }
-  unsent_.erase(server);
+  unsent.is_sending = false;
+  if (unsent.marks.empty() || servers_.find(server) == nullptr) unsent_.erase(server);
 }
 
 }  // namespace gfs::master

@@ -3,14 +3,18 @@
 // A packed database gets its own chunk when its journal is written, or when it appears beside one. A restore would
 // otherwise put its old content beside the newest journal.
 //
-// A server gets the first mark immediately, and those that follow within bus::MarkJournals::kCollectedMs in one request.
+// Marks are sent immediately, because a failed leader loses those that wait. The exception is a short transaction with a
+// rollback journal that has grown only once. Its later marks wait briefly for the next transaction's first one. If they
+// are lost, a restore can only undo that whole transaction, or report its journal as lost.
 //
 // No client waits for this. Owned by Leadership; lives on its loop.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 
+#include "base/runtime/scoped_timer.h"
 #include "base/runtime/task_group.h"
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/chunkserver_master.h"
@@ -32,9 +36,22 @@ class JournalMarker {
   using Mark = bus::MarkJournals::Mark;
   using Key = std::tuple<InodeId, std::uint32_t, bool, bool>;  // the database, the companion, and what happened
 
+  struct ShortTransaction {
+    bool has_grown = false;
+    std::uint64_t applied_at = 0;  // the log entry that changed the database
+  };
+  enum class Due : std::uint8_t { now, soon };
+  struct Unsent {
+    std::map<Key, Mark> marks;
+    bool is_sending = false, is_due = false;
+    std::optional<ScopedTimer> timer;  // for the marks that are not due yet
+  };
+
   void note_boundary(const bus::Event& event);
-  void note_change(InodeId database);
-  void add(Mark mark);
+  void note_growth(InodeId journal);
+  void note_change(InodeId database, std::uint64_t index);
+  void add(Mark mark, Due due);
+  void send_now(ServerId server);
   void unpack_database_of(const std::string& journal);
   bool has_unpacked_journal(InodeId database) const;
   void unpack(InodeId database);
@@ -44,7 +61,8 @@ class JournalMarker {
   const ServerTable& servers_;
   CopyOnWrite& copies_;
   bus::Endpoint& endpoint_;
-  std::map<ServerId, std::map<Key, Mark>> unsent_;  // has the servers for which send() runs
+  std::map<ServerId, Unsent> unsent_;
+  std::map<InodeId, ShortTransaction> short_;  // by rollback journal
   std::set<InodeId> unpacking_;
   TaskGroup tasks_;
 };

@@ -334,8 +334,7 @@ struct ReadOrigins {
 struct MarkJournals {
   static constexpr std::string_view kind = "server.mark_journals";
   static constexpr Roles senders = kMaster;
-  static constexpr std::size_t kMarksMax = 4096;     // a server keeps those that have changed last
-  static constexpr std::int64_t kCollectedMs = 100;  // the leader's pause between two requests to one server
+  static constexpr std::size_t kMarksMax = 4096;  // a server keeps those that have changed last
   struct Mark {
     InodeId database;
     std::uint32_t companion = 0;  // 0: -journal, 1: -wal, 3: .wal
