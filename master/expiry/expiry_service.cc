@@ -299,9 +299,7 @@ Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> ExpiryService::st
 Task<> ExpiryService::scan(InodeId holder, Tree* tree) {
   const Instant start = executor_.now();
   const WallMs now = journal_.now();
-  const auto is_held = [this](InodeId file) {
-    return open_.holds(state_.names(), file) || !barrier_.is_reachable(file);
-  };
+  const auto is_held = [this](InodeId file) { return open_.contains(file) || !barrier_.is_reachable(file); };
   ExpiryQueue queue(state_, is_held, holder, std::max(kQueuedInAll / rules_.size(), kQueuedMin), now);
   const auto add = [&](InodeId file) {
     queue.add_file(file, now);

@@ -15,6 +15,11 @@ constexpr Duration kQuietTimeAfterHold = 10s;
 constexpr Duration kPauseAfterHold = 1s;  // so holds take at most 2 % of the time
 constexpr std::size_t kLeasesMax = 1024;
 
+// No lease covers the content of such a file. Its writer closes it in a batch, and other clients by completing it.
+bool is_written_by_mount(const Inode* inode) {
+  return inode != nullptr && inode->incomplete && inode->writer != 0 && !inode->appends;
+}
+
 }  // namespace
 
 void SubtreeLeases::start() {
@@ -52,6 +57,8 @@ bool SubtreeLeases::may_grant(Instant at) const {
 }
 
 void SubtreeLeases::before_change(InodeId inode, std::uint64_t mount) {
+  // Otherwise a mount would wait for its own lease when its file gets a chunk.
+  if (mount == 0 && is_written_by_mount(state_.names().inode(inode))) return;
   const Instant time = now();
   for (const InodeId name : state_.names().names_of(inode)) {
     const InodeId directory = directory_at(name);

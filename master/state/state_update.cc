@@ -182,6 +182,7 @@ void StateUpdate::set_incomplete(InodeId file, bool incomplete) {
   names.announce_change(file);
   names.inodes().change(file)->incomplete = incomplete;
   names.inodes().change(file)->writer = 0;
+  report_change(file);  // again, now that it has no writer
 }
 
 std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end) {

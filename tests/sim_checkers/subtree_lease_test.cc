@@ -97,6 +97,25 @@ TEST_F(SubtreeLease, OwnChangesKeepItAndAreShown) {
   EXPECT_TRUE(world.run(calls().list("a/new", false), 1s)->empty());
 }
 
+TEST_F(SubtreeLease, AMountDoesNotWaitForItsOwn) {
+  const auto store = [this](std::string path) -> Task<> {
+    const OpenFile made = co_await calls().open(std::move(path), Access::create);
+    co_await made->write(0, std::string(2 << 20, 'x'));
+    co_await made->close();
+  };
+  EXPECT_LT(time_of(store("a/large")), 10ms);
+  EXPECT_EQ(requests_to_read("a/other"), 0);
+}
+
+TEST_F(SubtreeLease, AnotherClientsCloseOfTheMountsFileWaitsForIt) {
+  file = world.run(calls().open("a/shared", Access::create), 1s).value();
+  const auto writer = *world.run(scene.client().open(in_cluster("a/shared"), client::Filesystem::Open::write), 1s);
+  run(writer->write(0, Bytes::of("one")));
+  world.run_for(11s);
+  ASSERT_EQ(requests_to_read("a/other"), 0);
+  EXPECT_GT(time_of(writer->close()), 15ms);
+}
+
 TEST_F(SubtreeLease, AWriterWaitsOnceAndOnlyForItsSubtree) {
   run(put("busy/1", "x"));
   ASSERT_EQ(requests_to_read("a/b/file"), 0);

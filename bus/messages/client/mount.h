@@ -44,7 +44,7 @@ struct InodeRecord {
 };
 
 // The leader's promise that no client except the mount has changed these directories, or anything below them, after the
-// given stamps. No client learns of a later change before the lease has ended.
+// given stamps. The leader shows no later change before the lease has ended.
 struct SubtreeLease {
   static constexpr std::int64_t kLastsMs = 20;
   struct Request {

@@ -67,7 +67,7 @@ bool may_open_under_lease(const MasterState& state, const bus::InodeRecord& reco
   const Inode& inode = *state.names().inode(record.inode);
   if (state.level() < kLevelOfSubtreeLeases || !inode.is_regular() || record.links != 1) return false;
   const bool is_written = inode.incomplete || state.claims().since(record.inode);
-  if (inode.appends || record.watched || (is_written && !MUTANT("lease_covers_claimed_file"))) return false;
+  if (inode.appends || (is_written && !MUTANT("lease_covers_claimed_file"))) return false;
   return expiry_holder(state, record.parent).value == 0;
 }
 
