@@ -26,6 +26,13 @@
 
 namespace gfs::chunkserver {
 
+// A block as an overwrite will leave it. The parts are joined only if another overwrite needs that block.
+struct PatchedBlock {
+  Bytes old;  // empty: the patch is the whole block
+  std::uint32_t begin = 0;
+  Bytes patch;
+};
+
 // A mutation that has its place in the order and has not finished.
 struct InFlight {
   MutationKind what = MutationKind::write;
@@ -35,10 +42,10 @@ struct InFlight {
   ClientId client;      // append: the client ...
   AppendRecord record;  // ... and its record; import: only the time
   std::unique_ptr<AppendRecords> imported;
-  bool bulk = false;            // its bytes are not in the journal
-  std::vector<Bytes> blocks;    // an overwrite that others may follow: the new content of the blocks of `change`
-  Bytes bytes;                  // such an overwrite, once its record is on the disk and it only waits for its turn
-  std::optional<Result<>> put;  // the result of writing these bytes together with those of an earlier overwrite
+  bool bulk = false;                 // its bytes are not in the journal
+  std::vector<PatchedBlock> blocks;  // an overwrite that others may follow: the new content of the blocks of `change`
+  Bytes bytes;                       // such an overwrite, once its record is on the disk and it only waits for its turn
+  std::optional<Result<>> put;       // the result of writing these bytes together with those of an earlier overwrite
   bool finished = false;
   std::optional<Error> failed;
   Promise<std::uint64_t> outcome;

@@ -498,9 +498,9 @@ Task<std::map<std::uint32_t, Bytes>> ChunkWrites::old_blocks(Chunk* chunk, std::
   const std::uint64_t length = chunk->activity->plan_length;
   std::map<std::uint32_t, Bytes> old;
   for (std::uint32_t block : blocks_to_merge(length, offset, size)) {
-    if (const Bytes* planned = overlaid_block(*chunk->activity, block)) {
+    if (std::optional<Bytes> planned = overlaid_block(*chunk->activity, block)) {
       PROBE("an overwrite was planned on top of one in flight");
-      old[block] = *planned;
+      old[block] = *std::move(planned);
       continue;
     }
     chunk->activity->reading_old = true;

@@ -16,9 +16,10 @@ inline bool has_overlay(const Activity& activity) {
   return !activity.in_flight.empty() && !activity.in_flight.front()->blocks.empty();
 }
 bool overlay_has_room(const Activity& activity);
-// nullptr: no overwrite in flight changes the block.
-const Bytes* overlaid_block(const Activity& activity, std::uint32_t block);
+// Returns nothing if no overwrite in flight changes the block.
+std::optional<Bytes> overlaid_block(const Activity& activity, std::uint32_t block);
 // For InFlight::blocks. `old`: the blocks that the overwrite covers only in part.
-std::vector<Bytes> blocks_after(std::uint64_t offset, const Bytes& bytes, const std::map<std::uint32_t, Bytes>& old);
+std::vector<PatchedBlock> blocks_after(std::uint64_t offset, const Bytes& bytes,
+                                       const std::map<std::uint32_t, Bytes>& old);
 
 }  // namespace gfs::chunkserver
