@@ -41,7 +41,8 @@ PARTS = {
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h < cluster < io < append < events < .|whole"
     " < objects operations transfer < mirror splits < trash",
-    "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < . < fuse",
+    "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < leases < ."
+    " < fuse",
     "client_cli/s3": "protocol < gateway.h data/buffers.h < call.h < data < forms handlers|multipart < page < ."
                      " < server",
     "client_cli/cli": "output < demo < session < transfer commands/commands.h < commands < .",
