@@ -12,8 +12,7 @@ namespace gfs::mount {
 
 namespace {
 
-// The master counts the full time, and from later on; its clock may be faster.
-constexpr Duration kLeaseTime = std::chrono::milliseconds(bus::MountOpen::kLeaseMs * 97 / 100);
+constexpr Duration kLeaseTime = allowing_for_drift(std::chrono::milliseconds(bus::MountOpen::kLeaseMs));
 constexpr Duration kPollTime = 3s;
 constexpr Duration kContendedTime = 10s;
 constexpr Duration kAfterError = 1s;

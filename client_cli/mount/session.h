@@ -20,6 +20,9 @@ namespace gfs::mount {
 
 using bus::MountStep;
 
+// How long a mount relies on a lease of this length. The master's clock may be faster.
+constexpr Duration allowing_for_drift(Duration lease) { return lease * 97 / 100; }
+
 class Session {
  public:
   struct Applied {

@@ -15,7 +15,7 @@ constexpr Duration kQuietTimeAfterHold = 10s;
 constexpr Duration kPauseAfterHold = 1s;  // so holds take at most 2 % of the time
 constexpr std::size_t kLeasesMax = 1024;
 
-// No lease covers the content of such a file. Its writer closes it in a batch, and other clients by completing it.
+// No lease covers such a file. Its close still counts as a change, because a close is a batch or completes the file.
 bool is_written_by_mount(const Inode* inode) {
   return inode != nullptr && inode->incomplete && inode->writer != 0 && !inode->appends;
 }

@@ -102,6 +102,26 @@ TEST_F(EndpointLead, AnswersWhatArrivedBeforeItsLeadWasConfirmed) {
   EXPECT_TRUE(answer);
 }
 
+TEST_F(EndpointLead, AHoldDelaysRepliesAndOtherOutput) {
+  LeaderRequests& leader = a.endpoint.leader();
+  leader.begin();
+  a.endpoint.serve<&Service::stat>(a.service);
+  leader.hold();
+  int sent = 0;
+  leader.after_hold([&sent] { ++sent; });
+  ask("/a");
+  world.run_for(100ms);
+  leader.confirm(world.now());
+  leader.release();
+  world.run_for(100ms);
+  EXPECT_FALSE(answer);
+  EXPECT_EQ(sent, 0);
+  leader.resume();
+  world.run_for(100ms);
+  EXPECT_TRUE(answer && *answer);
+  EXPECT_EQ(sent, 1);
+}
+
 TEST_F(EndpointLead, PassesOnWhatItDoesNotServe) {
   b.endpoint.serve<&Service::stat>(b.service);
   a.endpoint.set_elsewhere([this](const Peer& from, const Envelope& header, const Frames& frames) {

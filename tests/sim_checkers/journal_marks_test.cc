@@ -59,5 +59,16 @@ TEST_F(JournalMarks, TheEndOfAnyOtherJournalIsSentImmediately) {
   EXPECT_EQ(ends, 2);
 }
 
+// SQLite keeps the journal in its mode PERSIST.
+TEST_F(JournalMarks, AJournalThatIsUsedAgainIsMarkedImmediately) {
+  const OpenFile journal = world.run(calls().open("db-journal", Access::create_new), 60s).value();
+  for (const int expected : {1, 2}) {
+    ASSERT_TRUE(world.run(write(journal.get(), 0, kPageSize), 60s));
+    ASSERT_TRUE(world.run(write(file.get(), 0, kPageSize), 60s));
+    EXPECT_EQ(requests, expected);
+  }
+  ASSERT_TRUE(world.run(journal->close(), 60s));
+}
+
 }  // namespace
 }  // namespace gfs::sim::mounts

@@ -29,6 +29,7 @@ const std::set<std::string> kKinds = {
     "chunk.read",
     "chunk.sync",
     "chunk.write",
+    "chunk.write_batch",
     "events.read",
     "gossip.ack",
     "gossip.exchange",
@@ -177,6 +178,12 @@ struct MessageMatrix : testing::Test {
     co_await file->close();
     closed_on_mounts.push_back(path);
     EXPECT_EQ((co_await calls.list(name, true)).size(), 1u);
+    const mounts::OpenFile pages = co_await calls.open(name + "/pages", mounts::Access::create_new);
+    for (const char* content : {"old", "new"}) {
+      for (const std::uint64_t offset : {0, 300'000}) co_await pages->write(offset, content);
+      co_await pages->sync();
+    }
+    co_await pages->close();
     co_await volume.close();
   }
   // A mount waits for the cluster, so none of its calls may fail.

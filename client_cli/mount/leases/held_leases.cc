@@ -4,6 +4,7 @@
 
 #include "base/map_lookup.h"
 #include "base/mutant.h"
+#include "client_cli/mount/session.h"
 
 namespace gfs::mount {
 
@@ -19,8 +20,7 @@ void HeldLeases::add(const bus::SubtreeLease& lease, Stamp stamp, Instant asked)
   if (lease.subtrees.empty() || stamp < trusted_from_) return;
   if (executor_.now() >= last_end_ || leases_.size() >= kLeasesMax) leases_.clear();
   if (MUTANT("lease_counts_from_reply")) asked = executor_.now();
-  // The leader's clock may be faster.
-  const Instant end = asked + (std::chrono::microseconds(lease.delay_us) + kLeaseTime) * 97 / 100;
+  const Instant end = asked + allowing_for_drift(std::chrono::microseconds(lease.delay_us) + kLeaseTime);
   last_end_ = std::max(last_end_, end);
   for (const auto& [directory, since] : lease.subtrees) {
     if (Lease& held = leases_[directory]; end > held.end) held = {std::max(since, trusted_from_), end};
