@@ -14,7 +14,7 @@ Task<bool> ChunkSyncs::sync_if_quick(ChunkHandle handle) {
   if (MUTANT("carried_sync_skipped")) co_return true;
   const Chunk* chunk = chunks_.look_up(handle);
   if (chunk == nullptr || chunk->bulk_unsynced()) co_return false;
-  // If the last mutation has synced both files, the records that say so are not worth another sync.
+  // If the last mutation has synced both files, the reply need not wait for the records that say so.
   if (!core_.broken && chunk->committed_lsn <= std::min({chunk->data_synced_lsn, chunk->marked_lsn, chunk->mark_after}))
     co_return true;
   co_return (co_await sync(handle).outcome()).has_value();
@@ -109,6 +109,18 @@ Task<> ChunkSyncs::sync_records() {
     core_.break_down(std::move(error));
   }
   co_await std::move(synced);
+}
+
+void ChunkSyncs::sync_records_soon() {
+  constexpr Duration kPause = 200ms;  // in a burst, the next write's sync takes the records along
+  if (!std::exchange(records_due_, core_.executor.now() + kPause)) core_.tasks.spawn(sync_records_when_due());
+}
+
+Task<> ChunkSyncs::sync_records_when_due() {
+  while (core_.executor.now() < *records_due_) co_await core_.executor.sleep_until(*records_due_);
+  records_due_.reset();
+  co_await core_.usable();
+  if (!core_.journal.at_rest()) co_await sync_records();
 }
 
 Task<> ChunkSyncs::sync_data_once(Chunk* chunk) {

@@ -28,6 +28,8 @@ class ChunkSyncs {
   Task<> sync_data_file(Chunk* chunk, Lsn through, MutationJournal::Need record = MutationJournal::Need::written);
   Task<> sync_names(Chunk* chunk);
   void note_synced(Chunk* chunk, Lsn through);
+  // Syncs the journal in the background once these calls pause, so that a power cut puts no synced chunk in doubt.
+  void sync_records_soon();
   // Call directly before the record of a mutation or copy that changes synced bytes. Without the record of that sync, recovery
   // would verify the earlier writes, find them changed, and drop them.
   void repeat_failed_durable_record(Chunk* chunk);
@@ -35,6 +37,7 @@ class ChunkSyncs {
  private:
   Task<std::uint64_t> sync_now(ChunkHandle handle);
   Task<> sync_records();
+  Task<> sync_records_when_due();
   Task<> sync_data_once(Chunk* chunk);
   Task<> settle_rested_now();
   Task<> settle_rested_chunk(ChunkHandle handle, Lsn lsn);
@@ -42,6 +45,7 @@ class ChunkSyncs {
   StoreCore& core_;
   ChunkRegistry& chunks_;
 
+  std::optional<Instant> records_due_;  // while sync_records_when_due() waits
   bool settling_ = false;
   Lsn rested_through_ = 0;   // the last record at the last settle_rested() ...
   ChunkHandle rested_from_;  // ... and the last chunk that it looked at

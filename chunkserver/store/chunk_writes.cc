@@ -395,7 +395,10 @@ Task<bool> ChunkWrites::carry_out(Write* write, Future<void> recorded) {
   // Readers wait until the checksums of all bytes that were written together are committed.
   if (touches_old_bytes) activity.overwriting = activity.in_flight.size() > 1 && activity.in_flight[1]->put;
   settle(chunk);
-  if (done && write->syncs_both_files) syncs_.note_synced(chunk, entry.lsn);
+  if (done && write->syncs_both_files) {
+    syncs_.note_synced(chunk, entry.lsn);
+    syncs_.sync_records_soon();
+  }
   co_return touches_old_bytes;
 }
 

@@ -79,9 +79,10 @@ TEST_F(SyncedWrite, WaitsForItsRecordAfterACheckpoint) {
   }
 }
 
-TEST_F(SyncedWrite, LeavesNoDoubtAfterAFewSeconds) {
+TEST_F(SyncedWrite, LeavesNoDoubtAfterAMoment) {
   begin(1);
-  ASSERT_TRUE(world.run(add()) && world.run(store().syncs().settle_rested()));
+  ASSERT_TRUE(world.run(add()));
+  world.run_for(300ms);
   life.reset();
   platter->power_cut();
   open();
