@@ -315,7 +315,6 @@ int run(const Options& options, Settings settings) {
   EventLoop loop;
   LocalBackupDisk backup_disk;  // its destructor waits for the disk, so the ports must be free by then
   stop_on_signals(loop);
-  loop.allow_busy_polling();
   using Ready = ServiceReporter::Ready;
   ServiceReporter reporter(loop, is_one_time_start(options) ? Ready::when_serving : Ready::after_grace);
   bus::Monitor monitor(loop, "master", options.advertise.empty() ? options.listen : options.advertise, options.monitor);

@@ -1,6 +1,7 @@
 #include "base/runtime/busy_polling.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace gfs {
 
@@ -18,13 +19,22 @@ constexpr Duration kUndisturbedPolling = 10ms;
 constexpr Duration kPollingPauseMin = 5ms;
 constexpr Duration kPollingPauseMax = 2s;
 
+constexpr std::uint64_t kSmallReadMax = 32 << 10;
+
+thread_local bool has_small_read = false;
+
 }  // namespace
 
+void announce_read(std::uint64_t size) { has_small_read = has_small_read || size <= kSmallReadMax; }
+
+bool take_small_read() { return std::exchange(has_small_read, false); }
+
 bool BusyPolling::should_poll(Instant now) const {
-  return now >= paused_until_ && 2 * short_waits_.count() >= short_waits_.size();
+  return waits_left_ > 0 && now >= paused_until_ && 2 * short_waits_.count() >= short_waits_.size();
 }
 
 void BusyPolling::note_wait(Duration waited) {
+  waits_left_ = std::max(waits_left_ - 1, 0);
   if (waited >= kIdleWait) short_waits_.reset();
   short_waits_ <<= 1;
   short_waits_[0] = waited <= kWindow;

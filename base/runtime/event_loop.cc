@@ -334,6 +334,7 @@ void EventLoop::run() {
     parts_->note_stall(before - looked, false);
     int timeout = parts_->timeout_ms(busy, before);
     const bool may_poll = parts_->polling && timeout != 0;
+    if (may_poll && take_small_read()) parts_->polling->note_small_read();
     int count = may_poll ? parts_->poll_or_wait(events, before) : parts_->wait(events, timeout);
     looked = now();
     if (may_poll) parts_->polling->note_wait(looked - before);

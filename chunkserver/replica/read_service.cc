@@ -4,6 +4,7 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/busy_polling.h"
 #include "chunkserver/monitoring/counters.h"
 
 namespace gfs::chunkserver {
@@ -33,6 +34,7 @@ Task<bus::ReadChunk::Reply> ReadService::read(bus::ReadChunk ask, bus::Caller) {
   if (ask.offset > kChunkSize)
     co_await fail(Code::invalid_argument, "a read at {}, past the end of any chunk", ask.offset);
   pace_.note_client(endpoint_.executor().now());
+  announce_read(ask.size);
   const std::uint64_t end = ask.offset + ask.size;
   const std::int64_t durable = ask.packed && end > 0 ? static_cast<std::int64_t>(end) : ask.synced;
   ChunkInfo held = co_await readable(ask.handle, ask.version, ask.stale_ok, durable);

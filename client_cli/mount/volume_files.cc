@@ -5,6 +5,7 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "base/runtime/busy_polling.h"
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/mount/status.h"
 #include "client_cli/mount/volume_parts.h"
@@ -265,6 +266,7 @@ Task<HandleId> Volume::open_directory(NodeId node, ThreadId thread) {
 
 Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread, bool direct) {
   OpenFiles::Handle* open = co_await parts_->files.handle(handle);
+  announce_read(size);
   open->shared->has_pages = true;
   open->shared->file.end_write(thread);
   Task<Bytes> reading =

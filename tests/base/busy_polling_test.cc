@@ -10,6 +10,7 @@ class BusyPollingTest : public testing::Test {
  protected:
   void wait(int times, Duration each) {
     for (int i = 0; i < times; ++i) polling_.note_wait(each);
+    polling_.note_small_read();
   }
   void poll(int times, Duration each) {
     for (int i = 0; i < times; ++i, now_ += each) polling_.note_poll(now_, now_ + each);
@@ -36,6 +37,19 @@ TEST_F(BusyPollingTest, PollsWhileHalfOfTheRecentWaitsAreShort) {
   EXPECT_TRUE(polls());
   wait(1, 1ms);
   EXPECT_FALSE(polls());
+}
+
+TEST_F(BusyPollingTest, PollsOnlyShortlyAfterASmallRead) {
+  wait(16, 50us);
+  for (int i = 0; i < 4; ++i) {
+    EXPECT_TRUE(polls());
+    polling_.note_wait(50us);
+  }
+  EXPECT_FALSE(polls());
+  announce_read(4096);
+  EXPECT_TRUE(take_small_read());
+  announce_read(1 << 20);
+  EXPECT_FALSE(take_small_read());
 }
 
 TEST_F(BusyPollingTest, HeartbeatsOfAnIdleNodeNeverStartPolling) {

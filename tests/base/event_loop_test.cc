@@ -11,6 +11,8 @@
 #include <thread>
 #include <vector>
 
+#include "base/runtime/busy_polling.h"
+
 namespace gfs {
 namespace {
 
@@ -137,6 +139,7 @@ TEST_F(LoopTest, BusyPollingLosesNoEdgeAndNoTimer) {
   const int handled = eventfd(0, EFD_SEMAPHORE | EFD_CLOEXEC);
   int arrived = 0;
   const auto on_event = [&] {
+    announce_read(1);
     eventfd_write(handled, 1);
     if (++arrived == kRounds) loop_.after(100us, [&] { loop_.stop(); });
   };

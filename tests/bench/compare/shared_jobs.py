@@ -1,7 +1,7 @@
 """What a mount that reads a tree all the time costs a writer in that tree, and the subscribers of its events.
 
-Each turn uses a tree that has been quiet, so that the first change meets a lease of the reader. The reader and its
-mount run at idle priority, as if they were on another machine.
+Each turn uses a tree that has been quiet, so that the first change meets a lease of the reader. The reader opens a
+file every 10 ms, which keeps its lease and leaves the cores to the writer.
 """
 
 import contextlib
@@ -10,6 +10,7 @@ import select
 import signal
 import statistics
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -25,7 +26,14 @@ from queue_jobs import running
 from turns import settle
 from workload import SMALL, Workload
 
-IDLE_PRIORITY = ("chrt", "--idle", "0")
+READER = """
+import itertools, pathlib, sys, time
+for number, name in enumerate(itertools.cycle(sys.argv[1:])):
+    pathlib.Path(name).read_bytes()
+    if number == len(sys.argv):
+        print()
+    time.sleep(0.01)
+"""
 TREE_FILES = 20
 WRITE_SECONDS = 1.0  # as long as the leader grants no lease after a conflict, so this is the worst case
 EVENTS, EVENT_PAUSE = 10, 0.03  # the pause is longer than a round in which the leader collects live events
@@ -34,8 +42,7 @@ CONNECT_SECONDS, EVENT_TIMEOUT = 0.3, 30
 
 @contextlib.contextmanager
 def reading(tree: Path) -> Iterator[None]:
-    script = 'cat "$0"/old* >/dev/null && echo && while cat "$0"/old* >/dev/null; do :; done'
-    with subprocess.Popen([*IDLE_PRIORITY, "sh", "-c", script, tree], stdout=subprocess.PIPE,
+    with subprocess.Popen([sys.executable, "-uc", READER, *sorted(tree.glob("old*"))], stdout=subprocess.PIPE,
                           start_new_session=True) as reader:
         try:
             assert reader.stdout
@@ -95,7 +102,7 @@ def gfs(programs: Path, work: Workload, directory: Path) -> Samples:
         if "--live" in system.cluster.cli("help", "watch"):
             jobs.append((measure.SHARED_LIVE, partial(live_event_ms, system.cluster)))
         with mounted(system, directory / "writer") as writer, \
-                mounted(system, directory / "reader", IDLE_PRIORITY) as reader:
+                mounted(system, directory / "reader") as reader:
             trees = [[f"tree{job}-{number}" for number in range(work.turns)] for job in range(len(jobs))]
             for name in sum(trees, []):
                 (writer.point / name).mkdir()
