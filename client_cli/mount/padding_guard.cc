@@ -154,7 +154,7 @@ void PaddingGuard::grow(Node& node, std::uint64_t size) {
   node.padded = false;
   node.kernel_floor = size;
   node.kernel_size = std::max(node.kernel_size, size);
-  queued_[node.id].for_growth = true;
+  queued_[node.id].for_growth = queued_[node.id].raises_size = true;
   kernel_.raise_size(node.id, size);
   count_queued(node.id);
 }
@@ -220,7 +220,8 @@ Task<> PaddingGuard::truncate(Node* node, std::uint64_t size, ThreadId thread, T
   });
   if (is_growing(id)) co_await own_pages_dropped(id);
   co_await std::move(work);
-  node->kernel_size = is_growing(id) ? std::max(node->kernel_size, size) : size;
+  const bool may_rise = queued_.contains(id) && queued_.at(id).raises_size;
+  node->kernel_size = may_rise ? std::max(node->kernel_size, size) : size;
   node->kernel_floor = size;
   node->padded = false;
 }

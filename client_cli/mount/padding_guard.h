@@ -95,6 +95,7 @@ class PaddingGuard final : public Kernel {
   struct Queued {
     int count = 0;
     bool for_growth = false;
+    bool raises_size = false;  // otherwise they only drop pages
   };
 
   // Returns null unless the file's invalidations are being held back.

@@ -48,6 +48,20 @@ TEST_F(TruncatedElsewhere, AStuckReadOfAnotherFileFailsNoOpenReader) {
   EXPECT_EQ(*content, "fir");
 }
 
+TEST_F(TruncatedElsewhere, AStuckReadOfAnotherFileFailsNoReadAfterAnOwnTruncation) {
+  const OpenFile busy = world.run(create("busy"), 60s).value();
+  ASSERT_TRUE(world.run(world.run(create("log"), 60s).value()->close(), 60s));
+  ASSERT_TRUE(world.run(calls().read_file("log"), 60s));
+  TaskGroup reads;
+  reads.spawn(lock_pages(busy->inode(), 5s));
+  truncate("busy");
+  file = world.run(calls().open("log", Access::write), 60s).value();  // queues the removal of its padding
+  ASSERT_TRUE(world.run(file->truncate(2), 60s));
+  const Result<std::string> content = world.run(file->read_all(), 60s);
+  ASSERT_TRUE(content) << content.error().text();
+  EXPECT_EQ(*content, "fi");
+}
+
 TEST_F(TruncatedElsewhere, AnAppendWhoseReplyWasLostSucceedsOnce) {
   file = world.run(create("log"), 60s).value();
   scene.network.set_message_faults([this](const std::string& from, const std::string& to, const bus::Frames&) {
