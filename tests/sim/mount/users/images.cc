@@ -140,6 +140,8 @@ Task<> Images::recover(MountProcess& process) {
     process.note("recover " + image.path);
     co_await process.calls.idle();
     Result<std::string> found = co_await process.calls.read_file(image.path).outcome();
+    // The leader may complete a truncation that the crash has interrupted, in the middle of that read.
+    if (!found && errno_of(found.error()) == ESTALE) found = co_await process.calls.read_file(image.path).outcome();
     if (!found && errno_of(found.error()) == ENOENT && image.earlier.front().empty()) found = "";
     const std::string content = co_await std::move(found);
     for (std::size_t at = 0; at < std::max(content.size(), image.earlier.front().size()); ++at) {
