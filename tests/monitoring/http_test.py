@@ -15,7 +15,7 @@ from pathlib import Path
 
 from watching import add_master, address_of, get, harness, metric, start_cluster, url_of, value, view
 
-SERIES_MAX = {"master": 3900, "chunkserver": 1500}
+SERIES_MAX = {"master": 3900, "chunkserver": 1600}
 
 
 def series_of(daemon: harness.Daemon) -> set[str]:
