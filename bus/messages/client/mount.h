@@ -44,7 +44,7 @@ struct InodeRecord {
 };
 
 // The leader's promise that no client except the mount has changed these directories, or anything below them, after the
-// given stamps. The leader shows no later change before the lease has ended.
+// given stamps. The leader shows no later change before the lease has ended. Files that a mount is writing are not covered.
 struct SubtreeLease {
   static constexpr std::int64_t kLastsMs = 20;
   struct Request {
