@@ -61,6 +61,7 @@ const std::set<std::string> kKinds = {
     "mount.wait",
     "replica.adopt",
     "replica.apply",
+    "replica.apply_batch",
     "replica.committed",
     "replica.make_equal",
     "replica.prepare",
