@@ -229,7 +229,7 @@ struct EventLoop::Parts {
   // Like wait(), until the next timer is due. Polls first if that is likely to succeed.
   int poll_or_wait(std::span<epoll_event> events, Instant now) {
     const Instant end = now + BusyPolling::kWindow;
-    // The count bounds the polling if the clock stands still, as under faketime.
+    // The count bounds the polling if the clock is frozen, as under faketime.
     for (int left = kPollsMax; left > 0 && now < end && polling->should_poll(now); --left) {
       sched_yield();
       const int count = wait(events, 0);

@@ -35,7 +35,7 @@ class EventLoop final : public Executor {
   // From any thread, signal handlers included.
   void stop();
 
-  // Lets the loop poll for a moment before it sleeps, while events follow each other closely (busy_polling.h). This
+  // Lets the loop poll for a moment before it sleeps, while small reads follow each other closely (busy_polling.h). This
   // trades CPU time for latency, so it is for daemons and not for loops inside an application. No effect on one core.
   void allow_busy_polling();
 
