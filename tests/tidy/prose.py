@@ -1,7 +1,7 @@
 """Checks that the paragraphs of all Markdown files are wrapped: no line is too wide, and none breaks early.
 
-Usage: prose.py ROOT [--fix] [FILE...]. With --fix, it wraps the paragraphs that are wrong again. Code blocks, tables and
-headings are left alone, and a link or a code span is never split.
+Usage: prose.py ROOT [--fix] [FILE...]. With --fix, it wraps the paragraphs that are wrong again. Code blocks, tables
+and headings are left alone, and a link or a code span is never split.
 """
 
 import argparse

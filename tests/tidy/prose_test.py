@@ -13,8 +13,8 @@ class Prose(unittest.TestCase):
         self.assertEqual(problems_of("* One\n  word.\n"), [(1, "the line breaks early")])
 
     def test_leaves_code_tables_and_short_items_alone(self):
-        for text in [f"```\n{LONG}\na\nb\n```\n", f"| {LONG} |\n|---|\n", f"Text:\n\n    {LONG}\n", "* a\n* b\n  1. c\n",
-                     f"[{LONG}](page.md)\n", f"* a\n\n  ```sh\n  {LONG}\n  ```\n"]:
+        for text in [f"```\n{LONG}\na\nb\n```\n", f"| {LONG} |\n|---|\n", f"Text:\n\n    {LONG}\n",
+                     "* a\n* b\n  1. c\n", f"[{LONG}](page.md)\n", f"* a\n\n  ```sh\n  {LONG}\n  ```\n"]:
             self.assertEqual(problems_of(text), [], text)
 
     def test_wrapping_keeps_the_words_and_the_indentation(self):
