@@ -123,9 +123,8 @@ include(cmake/install.cmake)
 include(cmake/libgfs.cmake)
 set(GFS_PRODUCT OFF)
 
-# scripts/run needs no test; scripts/test runs each in the build where it tells most: the unit tests with sanitizers,
-# the others (whole clusters in the simulator or as real processes: time and messages) in the release build. An
-# application builds none, unless it asks for them.
+# scripts/run needs no test, and scripts/test builds all of them. With --all, it builds the unit tests with sanitizers,
+# and the system tests, which run whole clusters, in the release build. An application builds none unless it asks for them.
 if(PROJECT_IS_TOP_LEVEL)
   set(tests all)
 else()

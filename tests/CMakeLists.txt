@@ -4,15 +4,33 @@ if(NOT GTest_FOUND)
 endif()
 include(GoogleTest)
 
+# scripts/test selects tests by these labels and names:
+#   unit       a unit test
+#   processes  starts real daemons
+#   long       needs --all or --ci
+#   campaign   runs only in scripts/campaign
+#   *_share_N and Shares/*/N  one part of a long series: --all runs all parts, and --ci a third of them
+
+# The tests with processes that scripts/test runs without --all. The slowest come first, and so start first.
+set(short_run compat_archive e2e_lost_master_backup library library_javascript python e2e_mount e2e_files_commands
+  e2e_kill_chunkserver e2e_live_events e2e_s3_page e2e_events e2e_delivery_http e2e_masters e2e_s3_objects compat_output
+  e2e_protecting_data e2e_keys_running python_worker monitoring_http e2e_readme)
+
 # gfs_process_test(NAME SCRIPT [ARGUMENT...]): a Python script that starts real daemons. These tests wait more than they
 # compute, so scripts/test runs several at a time beside a build. They use Debian's Python, for Debian's packages.
 function(gfs_process_test name script)
   add_test(NAME ${name} COMMAND /usr/bin/python3 -u ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
   set_tests_properties(${name} PROPERTIES
     ENVIRONMENT "GFS_BIN=${CMAKE_BINARY_DIR}/bin;GFS_SOURCE=${PROJECT_SOURCE_DIR}"
-    LABELS processes
+    LABELS "processes;long"
     SKIP_RETURN_CODE 77
     TIMEOUT 600)
+  list(FIND short_run ${name} position)
+  if(position GREATER -1)
+    math(EXPR cost "1000 - ${position}")
+    set_tests_properties(${name} PROPERTIES LABELS processes COST ${cost})
+    set_property(GLOBAL APPEND PROPERTY GFS_SHORT_RUN ${name})
+  endif()
 endfunction()
 
 # Nothing but the precompiled header of the tests.
@@ -43,6 +61,9 @@ function(gfs_tests folder)
   list(FILTER sources EXCLUDE REGEX "_release_test\\.cc$")
   if(folder STREQUAL "release")  # what a sanitizer would distort or slow down too much: from all folders
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_release_test.cc)
+    if(GFS_TESTS STREQUAL "all")  # master_test runs them, but the other tests need their fixtures
+      list(FILTER tests_in_both_builds INCLUDE REGEX "_fixture")
+    endif()
     list(APPEND sources ${tests_in_both_builds})
     set(prefix TEST_PREFIX release.)
   endif()
@@ -58,7 +79,10 @@ function(gfs_tests folder)
   endif()
   gfs_link_first(${folder}_test gfs_base gfs_bus gfs_simulated)
   if(NOT GFS_SANITIZE)
-    gtest_discover_tests(${folder}_test ${prefix} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600)
+    if(NOT folder MATCHES "^(release|sim_checkers)$")
+      set(label LABELS unit)
+    endif()
+    gtest_discover_tests(${folder}_test ${prefix} DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT 600 ${label})
     return()
   endif()
   # To start a sanitized program takes longer than most tests: many share one.
@@ -92,6 +116,11 @@ if(NOT GFS_TESTS STREQUAL "unit")
   foreach(folder sim e2e site library bench tidy compat monitoring package)
     add_subdirectory(${folder})
   endforeach()
+  get_property(defined GLOBAL PROPERTY GFS_SHORT_RUN)
+  list(REMOVE_ITEM short_run "" ${defined})
+  if(short_run AND NOT GFS_SANITIZE)
+    message(FATAL_ERROR "short_run names tests that do not exist: ${short_run}")
+  endif()
 endif()
 if(GFS_MUTANTS)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS rare_mutants.txt)

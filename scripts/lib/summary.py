@@ -1,11 +1,14 @@
 """Prints the summary of scripts/test, and exits with status 1 unless the run has passed.
 
-The report directory has the file `phases` (see phases.sh), and one JUnit file from each run of ctest.
+The report directory has the file `phases` (see phases.sh), one JUnit file from each run of ctest, and `tests.json`,
+in which ctest lists all tests of the release build.
 """
 
 import argparse
+import json
 import re
 import sys
+from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
@@ -13,6 +16,8 @@ from xml.etree import ElementTree
 
 SLOWEST = 20
 NO_REASON = "no reason was printed"
+KINDS = {"campaign": "tests that only scripts/campaign runs", "processes": "tests with processes", "unit": "unit tests"}
+SHARE = re.compile(r"^Shares/|_share_\d$")
 UNITTEST_SKIP = re.compile(r"""(?:^| \.\.\. )skipped (['"])(.*)\1$""", re.M)
 UNITTEST_NAME = re.compile(r"^ *\w+ \((?:__main__\.)?([\w.]+)\)", re.M)
 UNITTEST_SKIP_COUNT = re.compile(r"^(?:OK|FAILED) \(.*\bskipped=(\d+)", re.M)
@@ -94,6 +99,27 @@ def read_tests(report: Path) -> list[Test]:
             for file in sorted(report.glob("*.xml")) for case in ElementTree.parse(file).iter("testcase")]
 
 
+def left_out(report: Path, tests: list[Test]) -> list[str]:
+    """Counts the tests that have not run by their kind, and writes their names to the file `left_out`."""
+    listing = report / "tests.json"
+    if not listing.exists():
+        return []
+    ran = {test.name for test in tests}
+    labels = {test["name"]: [label for entry in test.get("properties", []) if entry["name"] == "LABELS"
+                             for label in entry["value"]]
+              for test in json.loads(listing.read_text(encoding="utf-8"))["tests"] if test["name"] not in ran}
+    (report / "left_out").write_text("".join(f"{name}\n" for name in labels), encoding="utf-8")
+    kinds = Counter(kind_of(name, labels[name]) for name in labels)
+    return [f"{count} {kind}" for kind, count in kinds.most_common()]
+
+
+def kind_of(name: str, labels: list[str]) -> str:
+    for label, kind in KINDS.items():
+        if label in labels:
+            return kind
+    return "shares of long series of seeds and matrices" if SHARE.search(name) else "other tests"
+
+
 def duration(seconds: int) -> str:
     return f"{seconds // 60}:{seconds % 60:02}"
 
@@ -116,6 +142,7 @@ def main() -> int:
     parser.add_argument("report", type=Path)
     parser.add_argument("--elapsed", type=int, required=True, help="the seconds that the whole run took")
     parser.add_argument("--allowed-skips", type=Path, help="fail on a skip whose reason is not a line of this file")
+    parser.add_argument("--left-out", action="append", default=[], help="another line for the list of what did not run")
     options = parser.parse_args()
     phases, tests = read_phases(options.report), read_tests(options.report)
     skips = [skip for test in tests for skip in test.skips()]
@@ -132,6 +159,8 @@ def main() -> int:
     slowest = sorted((time for test in tests for time in test.times()), reverse=True)[:SLOWEST]
     print_list("Slowest tests", [f"{seconds:6.1f} s  {name}" for seconds, name in slowest])
     print_phases(phases, options.elapsed)
+    print_list(f"Left out (the names are in {options.report / 'left_out'})",
+               left_out(options.report, tests) + options.left_out)
     print_list("Skipped", [f"{skip.test}: {skip.reason}" for skip in skips])
     print_list("Failed", failures)
     results = [test.result for test in tests]

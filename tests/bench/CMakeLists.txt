@@ -3,9 +3,7 @@ add_custom_target(benchmarks)
 if(GFS_SANITIZE)
   return()  # they would measure the sanitizer
 endif()
-if(GFS_TESTS STREQUAL "system")  # scripts/test builds them only with --ci
-  set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
-endif()
+set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)  # scripts/test builds them only with --ci
 file(GLOB benches CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_bench.cc ${CMAKE_CURRENT_SOURCE_DIR}/fill_chunks.cc)
 file(GLOB shared CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 list(REMOVE_ITEM shared ${benches})

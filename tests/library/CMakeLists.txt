@@ -9,6 +9,7 @@ foreach(part Configured Built)
   set_tests_properties(${name} PROPERTIES
     ENVIRONMENT "GFS_BIN=${CMAKE_BINARY_DIR}/bin;GFS_SOURCE=${PROJECT_SOURCE_DIR}" TIMEOUT 3600)
 endforeach()
+set_tests_properties(library_fetched_configured PROPERTIES LABELS long)
 set_tests_properties(library_fetched_built PROPERTIES LABELS campaign)  # builds libgfs twice
 gfs_process_test(library library_test.py)
 gfs_process_test(python python_test.py)

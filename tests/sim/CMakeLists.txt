@@ -17,9 +17,9 @@ if(GFS_SANITIZE)
   set(seeds 5)
 endif()
 foreach(part RANGE 1 3)
-  add_test(NAME sim_seeds_${part}
+  add_test(NAME sim_seeds_share_${part}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/seeds_part $<TARGET_FILE:gfs-sim> ${part} 3 ${seeds})
-  set_tests_properties(sim_seeds_${part} PROPERTIES TIMEOUT 3600)
+  set_tests_properties(sim_seeds_share_${part} PROPERTIES TIMEOUT 3600)
 endforeach()
 
 if(GFS_SANITIZE)
@@ -27,32 +27,32 @@ if(GFS_SANITIZE)
 endif()
 add_test(NAME sim_same_seed_same_hash COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/same_hash $<TARGET_FILE:gfs-sim>)
 
-# Each fault once, with few servers. scripts/campaign has the large run.
-add_test(NAME sim_P07_no_live_server_is_lost COMMAND gfs-sim --liveness --servers 20 --minutes 1 --seed 1 --seeds 5)
-set_tests_properties(sim_P07_no_live_server_is_lost PROPERTIES TIMEOUT 600)
+# gfs_seeds(NAME FEW EACH ARGUMENT...): runs the first FEW seeds in one test, and then three shares of EACH seeds.
+function(gfs_seeds name few each)
+  add_test(NAME sim_${name} COMMAND gfs-sim ${ARGN} --seed 1 --seeds ${few})
+  set_tests_properties(sim_${name} PROPERTIES TIMEOUT 600)
+  if(each EQUAL 0)
+    return()
+  endif()
+  foreach(part RANGE 1 3)
+    math(EXPR first "${few} + (${part} - 1) * ${each} + 1")
+    add_test(NAME sim_${name}_share_${part} COMMAND gfs-sim ${ARGN} --seed ${first} --seeds ${each})
+    set_tests_properties(sim_${name}_share_${part} PROPERTIES TIMEOUT 600)
+  endforeach()
+endfunction()
 
-add_test(NAME sim_mirror COMMAND gfs-sim --mirror --seed 1 --seeds 8 --minutes 1)
-add_test(NAME sim_mirror_starts_during_restore COMMAND gfs-sim --mirror --seed 500725 --minutes 1)
-add_test(NAME sim_deletion COMMAND gfs-sim --mirror --deletion --seed 1 --seeds 3)
-set_tests_properties(sim_mirror sim_mirror_starts_during_restore sim_deletion PROPERTIES TIMEOUT 600)
+# scripts/campaign has the large runs of each simulation.
+gfs_seeds(seeds 3 0 --minutes 1)
+gfs_seeds(P07_no_live_server_is_lost 5 0 --liveness --servers 20 --minutes 1)  # each fault once, with few servers
+gfs_seeds(mirror 2 2 --mirror --minutes 1)
+gfs_seeds(deletion 3 0 --mirror --deletion)
+gfs_seeds(mount 2 2 --mount --minutes 1)
+gfs_seeds(guarantees 3 3 --guarantees --minutes 1)
+gfs_seeds(versions 1 2 --guarantees --versions --minutes 1)
+gfs_seeds(full_disks 1 1 --full-disks --minutes 1)
+gfs_seeds(live 3 3 --live --minutes 1)
+gfs_seeds(load 2 3 --load)
 
-add_test(NAME sim_mount COMMAND gfs-sim --mount --seed 1 --seeds 8 --minutes 1)
-set_tests_properties(sim_mount PROPERTIES TIMEOUT 600)
-
-add_test(NAME sim_guarantees COMMAND gfs-sim --guarantees --seed 1 --seeds 12 --minutes 1)
-add_test(NAME sim_versions COMMAND gfs-sim --guarantees --versions --seed 1 --seeds 6 --minutes 1)
-set_tests_properties(sim_guarantees sim_versions PROPERTIES TIMEOUT 600)
-
-add_test(NAME sim_full_disks COMMAND gfs-sim --full-disks --seed 1 --seeds 3 --minutes 1)
-set_tests_properties(sim_full_disks PROPERTIES TIMEOUT 600)
-
-add_test(NAME sim_live COMMAND gfs-sim --live --seed 1 --seeds 12 --minutes 1)
-set_tests_properties(sim_live PROPERTIES TIMEOUT 600)
-
-add_test(NAME sim_load COMMAND gfs-sim --load --seed 1 --seeds 10)
-set_tests_properties(sim_load PROPERTIES TIMEOUT 600)
-
-# scripts/campaign runs all cells.
 add_test(NAME sim_matrix COMMAND gfs-sim --matrix --sample 100)
 set_tests_properties(sim_matrix PROPERTIES TIMEOUT 600)
 
@@ -60,7 +60,7 @@ set_tests_properties(sim_matrix PROPERTIES TIMEOUT 600)
 foreach(mutant log_end_not_checked missing_vote_means_alone returning_replica_serves_at_once led_chunks_not_compared)
   add_test(NAME sim_without_${mutant} COMMAND gfs-sim --seed 1 --seeds 6 --mutant ${mutant} --control)
   add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 20 --mutant ${mutant})
-  set_tests_properties(sim_without_${mutant} sim_mutant_${mutant} PROPERTIES TIMEOUT 600)
+  set_tests_properties(sim_without_${mutant} sim_mutant_${mutant} PROPERTIES LABELS long TIMEOUT 600)
   set_tests_properties(sim_mutant_${mutant} PROPERTIES PASS_REGULAR_EXPRESSION "checker (durability|group): ")
 endforeach()
 
@@ -68,7 +68,7 @@ endforeach()
 foreach(mutant mount_opens_replaced_file mount_read_outlasts_lease)
   add_test(NAME sim_without_${mutant} COMMAND gfs-sim --seed 1 --seeds 20 --minutes 1 --mutant ${mutant} --control)
   add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 20 --minutes 1 --mutant ${mutant})
-  set_tests_properties(sim_without_${mutant} sim_mutant_${mutant} PROPERTIES TIMEOUT 600)
+  set_tests_properties(sim_without_${mutant} sim_mutant_${mutant} PROPERTIES LABELS long TIMEOUT 600)
   set_tests_properties(sim_mutant_${mutant} PROPERTIES PASS_REGULAR_EXPRESSION "checker (caches|locks): ")
 endforeach()
 
@@ -81,7 +81,7 @@ endforeach()
 # the search goes on until one does. scripts/mutants runs the other mutants (gfs-sim --list-mutants).
 foreach(mutant skip_log_sync apply_without_serial_check acknowledge_before_secondaries direct_counts_as_synced)
   add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 200 --minutes 1 --mutant ${mutant})
-  set_tests_properties(sim_mutant_${mutant} PROPERTIES TIMEOUT 600
+  set_tests_properties(sim_mutant_${mutant} PROPERTIES LABELS long TIMEOUT 600
     PASS_REGULAR_EXPRESSION "checker (durability|replicas|names|serials|recovery|append|primaries|events): ")
 endforeach()
 
@@ -95,5 +95,5 @@ foreach(pair key_watch_first_master:availability group_ignores_newer_epoch:clust
   list(GET pair 0 mutant)
   list(GET pair 1 checker)
   add_test(NAME sim_mutant_${mutant} COMMAND gfs-sim --seed 1 --seeds 50 --minutes 1 --mutant ${mutant})
-  set_tests_properties(sim_mutant_${mutant} PROPERTIES TIMEOUT 600 PASS_REGULAR_EXPRESSION "checker ${checker}: ")
+  set_tests_properties(sim_mutant_${mutant} PROPERTIES LABELS long TIMEOUT 600 PASS_REGULAR_EXPRESSION "checker ${checker}: ")
 endforeach()

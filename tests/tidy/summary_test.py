@@ -30,10 +30,12 @@ class Summary(unittest.TestCase):
             Path(top, "allowed").write_text(allowed)
             Path(top, "CTestTestfile.cmake").write_text(
                 f"add_test(one {program} -u script.py)\nset_tests_properties(one PROPERTIES SKIP_RETURN_CODE 77)\n"
-                "add_test(two /bin/true)\n")
+                "add_test(two /bin/true)\nadd_test(three /bin/false)\nadd_test(four_share_1 /bin/false)\n"
+                "set_tests_properties(three PROPERTIES LABELS processes)\n")
             run = f"""set -euo pipefail; source "{LIB}/phases.sh"; begin_phases report
                 build() {{ {build}; }}; background_phase build build
-                phase tests ctest --quiet --output-junit report/tests.xml; wait
+                ctest --show-only=json-v1 >report/tests.json
+                phase tests ctest --quiet --tests-regex 'one|two' --output-junit report/tests.xml; wait
                 "{sys.executable}" "{LIB}/summary.py" report --elapsed 1 --allowed-skips allowed"""
             done = subprocess.run(["bash", "-c", run], cwd=top, capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
@@ -41,6 +43,9 @@ class Summary(unittest.TestCase):
 
     def test_a_clean_run_passes(self):
         self.assertIn("PASSED: 2 tests passed, 0 failed, 0 skipped", self.summarize("", 0))
+
+    def test_the_tests_that_did_not_run_are_counted(self):
+        self.assertIn("left_out)\n  1 tests with processes\n  1 shares of long series", self.summarize("", 0))
 
     def test_each_kind_of_skip_is_listed_and_must_be_allowed(self):
         for name, script in SKIPS.items():
