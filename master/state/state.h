@@ -5,8 +5,9 @@
 // succeeds, and the same one at every replay. Readers see only applied state.
 //
 // Two kinds of time. Ages (of the trash, leases of consumers, sessions, maintenance) are measured by the master's time:
-// it runs only while a master runs, as its monotonic clock does, and never goes back. Setting a wall clock neither ends
-// a time nor stops it. Times that people read (mtimes, events) are those of the wall clock, right or wrong.
+// it runs only while a master runs, as its monotonic clock does. A new leader continues from the last logged time.
+// Setting a wall clock neither ends a time nor stops it. Times that people read (mtimes, events) are those of the wall
+// clock, right or wrong.
 //
 // Each op has its own checks, changes and events (op_traits.h). This class dispatches to them.
 //

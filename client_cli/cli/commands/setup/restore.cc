@@ -28,8 +28,8 @@ Result<std::optional<std::vector<std::string>>> keys_in(const std::string& path)
 Result<> check_unused(const MasterSettings& master) {
   if (master.formatted) {
     return fail(Code::refused,
-                "{} is the directory of a master, which setup master --listen ADDR starts; with keys, admin.key in it "
-                "lets you in. To restore another backup, stop gfs-master, and move that directory away",
+                "{} is the directory of a master, which setup master --listen ADDR starts; with keys, authenticate "
+                "with its admin.key. To restore another backup, stop gfs-master, and move that directory away",
                 master.data);
   }
   if (master.standby) {
