@@ -7,3 +7,4 @@ endforeach()
 
 add_test(NAME manual_pages COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py)
 set_tests_properties(manual_pages PROPERTIES ENVIRONMENT "GFS_BIN=${CMAKE_BINARY_DIR}/bin" TIMEOUT 120)
+add_test(NAME settings_comments COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/settings_comments_test.py)
