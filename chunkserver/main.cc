@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "base/disk/posix_disk.h"
+#include "base/doubtful_settings.h"
 #include "base/log.h"
 #include "base/runtime/daemon.h"
 #include "base/runtime/hangup.h"
@@ -162,6 +163,12 @@ Result<> check_start(const Options& options) {
   return bus::check_node_key(first, options.join, bus::kChunkserver);
 }
 
+void warn_of_doubtful_settings(const Options& options) {
+  for (const std::string& directory : options.data) warn_of_doubt("data", doubt_about_path(directory));
+  const std::string& trace = options.monitor.trace.to;
+  if (!trace.contains("://")) warn_of_doubt("trace", doubt_about_path(trace));
+}
+
 int parse_and_run(int argc, char** argv) {
   CLI::App app{"Stores and serves the chunks of gfs files, using one directory per disk.", std::string(kProgram)};
   app.set_version_flag("--version", "gfs-chunkserver " GFS_VERSION);
@@ -217,6 +224,7 @@ int parse_and_run(int argc, char** argv) {
   if (!file.empty()) ready = read_file(file, options, settings);
   if (ready) ready = complete(options);
   if (ready) ready = bus::check_settings(options.monitor);
+  if (ready) warn_of_doubtful_settings(options);
   if (ready && !check) wait_for_disk_and_address(options);
   if (ready) ready = bus::resolve_listen(options.listen);
   options.keyed = !options.join.empty() ||

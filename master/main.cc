@@ -9,6 +9,7 @@
 #include <iterator>
 
 #include "base/disk/posix_disk.h"
+#include "base/doubtful_settings.h"
 #include "base/log.h"
 #include "base/runtime/daemon.h"
 #include "base/runtime/event_loop.h"
@@ -395,6 +396,14 @@ int run(const Options& options, Settings settings) {
   return 0;
 }
 
+void warn_of_doubtful_settings(const Options& options) {
+  warn_of_doubt("data", doubt_about_path(options.data));
+  warn_of_doubt("backup_to", doubt_about_path(options.backup_to));
+  warn_of_doubt("alert", doubt_about_command(options.alert));
+  const std::string& trace = options.monitor.trace.to;
+  if (!trace.contains("://")) warn_of_doubt("trace", doubt_about_path(trace));
+}
+
 int parse_and_run(int argc, char** argv) {
   CLI::App app{"Stores the namespace of a gfs cluster and tracks the locations of its chunks.", "gfs-master"};
   app.set_version_flag("--version", "gfs-master " GFS_VERSION);
@@ -488,6 +497,7 @@ int parse_and_run(int argc, char** argv) {
   if (!file.empty()) ready = read_file(file, options, settings);
   if (ready) ready = complete(options);
   if (ready) ready = bus::check_settings(options.monitor);
+  if (ready) warn_of_doubtful_settings(options);
   if (ready && !check) wait_for_disk_and_address(options);
   if (ready) ready = bus::resolve_listen(options.listen);
   if (ready) ready = check_follow(options);
