@@ -1,9 +1,10 @@
-// Help fits a terminal of 80 columns, and mistyped commands get sensible suggestions.
+// Help fits a terminal of 80 columns, finds commands by their task, and corrects mistyped commands.
 #include <gmock/gmock.h>
 
 #include <algorithm>
 #include <map>
 
+#include "client_cli/cli/commands/command_search.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/meant_verb.h"
 #include "client_cli/cli/completion.h"
@@ -35,9 +36,11 @@ TEST_F(CliHelp, Fits80Columns) {
 TEST_F(CliHelp, OverviewFitsOnOneScreen) {
   for (const std::string& text : {ok({"help"}), ok({"-c", "help"})}) {
     EXPECT_LT(std::ranges::count(text, '\n'), 24) << "the prompt needs a line too";
-    EXPECT_THAT(text, testing::HasSubstr("\n  put "));
+    EXPECT_THAT(text, testing::HasSubstr("\n  put, get "));
+    EXPECT_THAT(text, testing::AllOf(testing::HasSubstr(" consume "), testing::HasSubstr(" health,")));
     EXPECT_THAT(text, testing::HasSubstr("`help all`"));
   }
+  EXPECT_THAT(ok({"-c", "help"}), testing::HasSubstr(" cd,"));
 }
 
 TEST_F(CliHelp, AllListsEveryCommandUnderItsSubject) {
@@ -66,17 +69,78 @@ TEST_F(CliHelp, ACommandMayHaveThreeWords) {
   EXPECT_EQ(complete("help s3 key a", {}).insert, "dd ");
 }
 
-TEST(MeantVerb, IsTheOneThatDoesIt) {
+TEST_F(CliHelp, AWordListsTheCommandsForIt) {
+  const std::string group = ok({"help", "group"});
+  for (const char* name : {"group ls", "group retry", "group rm", "consume"})
+    EXPECT_THAT(group, testing::HasSubstr(fmt::format("\n  {} ", name)));
+  const std::string many = ok({"help", "files"});
+  expect_fits(many, "help files");
+  EXPECT_LT(std::ranges::count(many, '\n'), 24);
+  const Said none = gfs({"help", "xyzzy"});
+  EXPECT_EQ(none.code, 2);
+  EXPECT_THAT(none.err, testing::HasSubstr("`help all`"));
+  EXPECT_THAT(gfs({"help", "checksim"}).err, testing::HasSubstr("did you mean checksum?"));
+}
+
+TEST_F(CliHelp, AnUnknownCommandLeadsToTheOneForItsTask) {
+  const std::pair<Words, std::string> rows[] = {
+      {{"quota", "/a"}, "setpolicy"},
+      {{"undelete", "/a"}, "trash restore"},
+      {{"dir"}, "ls"},
+      {{"list"}, "ls"},
+      {{"list", "snapshots"}, "snapshot ls"},
+      {{"add", "machine", "pi4"}, "machine invite"},
+      {{"copy", "backup", "old"}, "cp"},
+      {{"delete", "/snapshot"}, "rm"},
+      {{"servers"}, "server ls"},
+      {{"he"}, "help"},
+      {{"?"}, "help"},
+  };
+  for (const auto& [words, meant] : rows) {
+    const Said said = gfs(words);
+    EXPECT_EQ(said.code, 2);
+    EXPECT_THAT(said.err, testing::HasSubstr(fmt::format("did you mean {}?", meant)));
+  }
+  EXPECT_THAT(gfs({"fifo"}).err,
+              testing::AllOf(testing::HasSubstr("help fifo` lists"), testing::Not(testing::HasSubstr("did you mean"))));
+}
+
+TEST(CommandSearch, TheBestMatchDoesTheTask) {
+  const std::pair<Words, std::string_view> rows[] = {
+      {{"quota"}, "setpolicy"},
+      {{"Quotas"}, "setpolicy"},
+      {{"undelete"}, "trash restore"},
+      {{"webhook"}, "watch"},
+      {{"drain"}, "server drain"},
+      {{"salvage"}, "get"},
+      {{"crc32c"}, "checksum"},
+      {{"fifo"}, "get"},
+      {{"how", "do", "I", "remove", "a", "machine"}, "machine remove"},
+      {{"empty the trash"}, "trash purge"},
+      {{"recover", "deleted", "files"}, "trash restore"},
+      {{"the"}, ""},
+      {{""}, ""},
+  };
+  for (const auto& [words, best] : rows) {
+    const std::vector<const Command*> found = search_commands(words);
+    EXPECT_EQ(found.empty() ? "" : found.front()->name, best) << words.front();
+  }
+}
+
+TEST(CommandSearch, AnAmbiguousNamePointsToItsOtherMeanings) {
+  EXPECT_THAT(related_commands(kRestore), testing::ElementsAre(&kTrashRestore, &kSnapshotRestore));
+  EXPECT_THAT(related_commands(kHealth), testing::Contains(&kHealthMute));
+  EXPECT_THAT(related_commands(kMkdir), testing::IsEmpty());
+}
+
+TEST(MeantVerb, IsTheOneWithTheNearestSpelling) {
   struct Row {
     const char *word, *verb;
   };
-  for (const Row& row : {Row{"dir", "ls"},
-                         {"list", "ls"},
-                         {"copy", "cp"},
-                         {"delete", "rm"},
+  for (const Row& row : {Row{"snapshto", "snapshot"},
+                         {"reb", "rebalance"},
                          {"sl", "ls"},
                          {"hlep", "help"},
-                         {"he", "help"},
                          {"checksim", "checksum"},
                          {"xyz", ""},
                          {"q", ""},

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "base/scope_exit.h"
+#include "client_cli/cli/commands/command_search.h"
 #include "client_cli/cli/commands/meant_verb.h"
 #include "client_cli/cli/commands/monitoring/traced.h"
 #include "client_cli/cli/commands/operands.h"
@@ -64,6 +65,19 @@ void warn_of_dropped_values(Session& session, const Command& command, const Argu
     if (std::ranges::adjacent_find(values, std::not_equal_to()) != values.end())
       session.warn(fmt::format("--{} was given {} times, and only the last value counts", option.name, values.size()));
   }
+}
+
+bool occurs_in_help(const std::string& word) { return !word.contains('/') && !search_commands({word}).empty(); }
+
+// Empty: the usual advice.
+std::string advice_for_unknown(const Session& session, const Words& words) {
+  const std::string help = session.in_shell() ? "help" : "gfs-cli help";
+  if (words[0] == "gfs-cli") return "type the command without the name of the program";
+  if (occurs_in_help(words[0])) {
+    return fmt::format("`{} {}` lists the related commands", help,
+                       escape_for_terminal(quote_word(words[0].substr(0, 100))));
+  }
+  return session.in_shell() ? "`help` lists the commands, and `!PROGRAM` runs a local program" : "";
 }
 
 }  // namespace
@@ -239,7 +253,12 @@ Error unknown_verb(const Words& words) {
   if (words[0].find('/') != std::string::npos)
     return {Code::invalid_argument, fmt::format("unknown command \"{}\", and no script of that name", shown), {}};
   std::string text = fmt::format("unknown command \"{}\"", shown);
-  const std::string_view meant = meant_verb(words[0]);
+  std::string_view meant;
+  if (const Command* command = command_for_task(words)) {
+    meant = command->name;
+  } else if (!occurs_in_help(words[0])) {  // otherwise it is no typo
+    meant = meant_verb(words[0]);
+  }
   if (!meant.empty()) text += fmt::format("; did you mean {}?", meant);
   return {Code::invalid_argument, std::move(text), {}};
 }
@@ -250,7 +269,7 @@ int execute(Session& session, const Words& words, const Words& patterns) {
   Found found = find_command(words);
   const auto is_req = [](const Option& option) { return option.name == "req"; };
   session.begin_command(found.command != nullptr && std::ranges::any_of(found.command->options, is_req));
-  if (found.command == nullptr) return session.report("", unknown_verb(words));
+  if (found.command == nullptr) return session.report("", unknown_verb(words), advice_for_unknown(session, words));
   const Command& command = *found.command;
   const auto name_ends = static_cast<std::ptrdiff_t>(found.words);
   const Words rest(words.begin() + name_ends, words.end()), rest_patterns(patterns.begin() + name_ends, patterns.end());

@@ -44,7 +44,7 @@ struct Found {
 };
 Found find_command(const Words& words);
 
-// The error for words that name no command; it suggests the nearest ones.
+// The error for words that name no command; it suggests a command by its task, or else by its spelling.
 Error unknown_verb(const Words& words);
 
 // Runs one command to its end, reports its errors, and returns the exit code. `patterns`: as in Statement; without

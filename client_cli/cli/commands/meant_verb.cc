@@ -1,7 +1,6 @@
 #include "client_cli/cli/commands/meant_verb.h"
 
 #include <algorithm>
-#include <array>
 
 #include "client_cli/cli/commands/commands.h"
 
@@ -10,27 +9,6 @@ namespace gfs::cli {
 namespace {
 
 constexpr std::size_t kWordMax = 40;  // longer words cannot be typos of a command
-
-// Command names of other tools, and their equivalents here.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 19> kForeignCommands{{{"copy", "cp"},
-                                                                                          {"del", "rm"},
-                                                                                          {"delete", "rm"},
-                                                                                          {"remove", "rm"},
-                                                                                          {"unlink", "rm"},
-                                                                                          {"dir", "ls"},
-                                                                                          {"list", "ls"},
-                                                                                          {"ll", "ls"},
-                                                                                          {"md", "mkdir"},
-                                                                                          {"move", "mv"},
-                                                                                          {"rename", "mv"},
-                                                                                          {"type", "cat"},
-                                                                                          {"more", "cat"},
-                                                                                          {"less", "cat"},
-                                                                                          {"upload", "put"},
-                                                                                          {"download", "get"},
-                                                                                          {"info", "stat"},
-                                                                                          {"man", "help"},
-                                                                                          {"he", "help"}}};
 
 // How many letters must be changed, added, removed or swapped to turn one word into the other.
 std::size_t distance(std::string_view from, std::string_view to) {
@@ -51,25 +29,26 @@ std::size_t distance(std::string_view from, std::string_view to) {
   return row[to.size()];
 }
 
+std::string_view first_word_of(const Command& command) { return command.name.substr(0, command.name.find(' ')); }
+
 }  // namespace
 
 std::string_view meant_verb(std::string_view word) {
   if (word.empty() || word.size() > kWordMax) return {};
-  for (const auto& [other, here] : kForeignCommands) {
-    if (other == word) return here;
-  }
   // Try a prefix match first. Then allow one typo in a short word, or two in a long word.
   std::string_view nearest;
   for (const Command* command : commands()) {
-    const bool shorter = nearest.empty() || command->name.size() < nearest.size();
-    if (word.size() > 1 && command->name.starts_with(word) && shorter) nearest = command->name;
+    const std::string_view name = first_word_of(*command);
+    const bool shorter = nearest.empty() || name.size() < nearest.size();
+    if (word.size() > 1 && name.starts_with(word) && shorter) nearest = name;
   }
   std::size_t least = nearest.empty() ? (word.size() < 5 ? 2 : 3) : 0;
   for (const Command* command : commands()) {
-    const std::size_t changes = least == 0 ? least : distance(word, command->name);
-    if (changes >= least || changes >= command->name.size()) continue;
+    const std::string_view name = first_word_of(*command);
+    const std::size_t changes = least == 0 ? least : distance(word, name);
+    if (changes >= least || changes >= name.size()) continue;
     least = changes;
-    nearest = command->name;
+    nearest = name;
   }
   return nearest;
 }

@@ -1,12 +1,12 @@
-// Suggests a command for an unknown word.
+// Suggests a command for a mistyped word. command_search.h finds commands by their meaning.
 #pragma once
 
 #include <string_view>
 
 namespace gfs::cli {
 
-// Returns our equivalent of another tool's command, a command with this prefix, or a command with a similar spelling.
-// Returns an empty string if nothing is close enough.
+// Returns the first word of a command that has this prefix or a similar spelling, or an empty string if nothing is close
+// enough.
 std::string_view meant_verb(std::string_view word);
 
 }  // namespace gfs::cli
