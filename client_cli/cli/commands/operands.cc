@@ -143,8 +143,8 @@ Result<> expand_operands(Session& session, const Command& command, const Words& 
       expanded.insert(expanded.end(), paths.begin(), paths.end());
     }
   }
-  // If the local destination was omitted, add ".", so that the last match is not mistaken for it.
-  const bool left_out = count < command.takes.size() && command.takes.back() == Takes::local;
+  // If the destination of a transfer was omitted, add ".", so that the last match is not mistaken for it.
+  const bool left_out = count < command.takes.size() && std::ranges::count(command.takes, Takes::local) > 0;
   if (left_out && expanded.size() > count) expanded.emplace_back(".");
   arguments.replace_rest(std::move(expanded));
   return {};

@@ -21,7 +21,8 @@ Result<int> run_df(Session& session, const Arguments& arguments) {
     out.object(std::move(json));
     return kOk;
   }
-  auto size = [&](std::uint64_t bytes) { return arguments.has("human") ? format_size(bytes) : std::to_string(bytes); };
+  const bool human = out.to_terminal() || arguments.has("human");
+  auto size = [human](std::uint64_t bytes) { return human ? format_size(bytes) : std::to_string(bytes); };
   std::string share = status->capacity == 0 ? "-" : fmt::format("{}%", status->used * 100 / status->capacity);
   Table table({">CAPACITY", ">USED", ">FREE", ">USED%"});
   table.add({size(status->capacity), size(status->used), size(free), share});
@@ -46,7 +47,7 @@ const Command kDf{
         "On a terminal and with --json, the used space is divided into files, snapshots,\n"
         "trash, quarantine, dead bytes in packs, and other data.\n"
         "Example: df -h",
-    .options = {{'h', "human", "", "print sizes with units, such as 1.2 MiB"}},
+    .options = {{'h', "human", "", "print sizes with units, such as 1.2 MiB, also in a pipe"}},
     .run = run_df,
 };
 

@@ -34,6 +34,7 @@ Result<int> run_du(Session& session, const Arguments& arguments) {
   Output& out = session.out();
   Words paths = arguments.rest();
   if (paths.empty()) paths.push_back(session.in_shell() ? "." : "/");
+  const bool human = out.to_terminal() || arguments.has("human");
   Table table({">SIZE", "PATH"});
   for (const std::string& text : paths) {
     Result<std::string> path = session.path(text);
@@ -46,7 +47,7 @@ Result<int> run_du(Session& session, const Arguments& arguments) {
       if (out.json()) {
         out.object({{"path", sum.path}, {"size", sum.bytes}, {"files", sum.files}, {"directories", sum.directories}});
       } else {
-        table.add({arguments.has("human") ? format_size(sum.bytes) : std::to_string(sum.bytes), out.name(sum.path)});
+        table.add({human ? format_size(sum.bytes) : std::to_string(sum.bytes), out.name(sum.path)});
       }
     }
   }
@@ -65,7 +66,7 @@ const Command kDu{
         "Each file counts once, regardless of its number of replicas.\n"
         "Example: du -sh /logs",
     .options = {{'s', "summary", "", "print only the total for each PATH"},
-                {'h', "human", "", "print sizes with units, such as 1.2 MiB"}},
+                {'h', "human", "", "print sizes with units, such as 1.2 MiB, also in a pipe"}},
     .arguments_max = kManyArguments,
     .run = run_du,
     .takes = {Takes::path},

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cerrno>
 
 #include "client_cli/cli/commands/commands.h"
@@ -73,7 +74,7 @@ class Put {
   Put(Session& session, const Arguments& arguments, Choice choice, Destination destination, std::uint32_t replicas)
       : session_(session),
         destination_(std::move(destination)),
-        sources_(arguments.rest().data(), arguments.count() - 1),
+        sources_(arguments.rest().data(), std::max<std::size_t>(1, arguments.count() - 1)),
         recursive_(arguments.has("recursive")),
         several_(sources_.size() > 1),
         choice_(choice),
@@ -153,8 +154,12 @@ class Put {
 };
 
 Result<int> run_put(Session& session, const Arguments& arguments) {
-  const std::string& last = arguments[arguments.count() - 1];
-  Result<std::string> path = session.path(last);
+  const bool has_target = arguments.count() > 1;
+  if (!has_target && arguments.has("delete")) return fail(Code::invalid_argument, "--delete needs an explicit PATH");
+  if (!has_target && arguments[0] == "-") return fail(Code::invalid_argument, "standard input needs a file's name");
+  // With the slash, --update does not take the current directory for an earlier copy of the source.
+  const std::string last = has_target ? arguments[arguments.count() - 1] : "./";
+  Result<std::string> path = session.path(has_target ? last : session.directory());
   if (!path) return fail(std::move(path));
   Result<std::uint64_t> replicas = arguments.number("rep", 0, 1, 16);
   if (!replicas) return fail(std::move(replicas));
@@ -174,12 +179,13 @@ Result<int> run_put(Session& session, const Arguments& arguments) {
 const Command kPut{
     .name = "put",
     .group = "Files",
-    .usage = "[-f] [-r [--update [--delete]]] [--dry-run] [--rep N] LOCAL... PATH",
+    .usage = "[-f] [-r [--update [--delete]]] [--dry-run] [--rep N] LOCAL... [PATH]",
     .summary = "upload files and directories",
     .help =
         "Use - as LOCAL for standard input. If PATH is a directory, the files are placed\n"
         "in it. LOCAL/ means the contents of LOCAL. Symbolic links in a tree are stored\n"
-        "as links.\n"
+        "as links. With a single LOCAL, PATH defaults to the shell's current directory,\n"
+        "or to / outside the shell.\n"
         "A file appears once it is complete, with its mode, modification time and (for\n"
         "root) owner. An existing file is replaced only with -f, and is then moved to the\n"
         "trash.\n"
@@ -196,7 +202,7 @@ const Command kPut{
                 {0, "delete", "", "with --update: move entries that are not in LOCAL to the trash"},
                 {'n', "dry-run", "", "print the planned actions without performing them"},
                 {0, "rep", "N", "store N replicas instead of the cluster's default"}},
-    .arguments_min = 2,
+    .arguments_min = 1,
     .arguments_max = kManyArguments,
     .run = run_put,
     .takes = {Takes::local, Takes::new_path},
