@@ -1,8 +1,10 @@
 #include "client_cli/cli/completion.h"
 
 #include <algorithm>
-#include <optional>
+#include <iterator>
 
+#include "base/text.h"
+#include "bus/messages/event_kinds.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/operands.h"
 
@@ -72,12 +74,24 @@ Offer offer_snapshot(const std::string& word, const Names& names) {
   return fitting("", word, std::move(candidates));
 }
 
-// Ids are offered once one begins to type one: addresses are easier to tell apart.
-Offer offer_known(const std::string& word, const Things& things, bool (*first)(const std::string&)) {
-  if (!things) return {};
-  std::vector<std::string> names = things();
-  if (word.empty()) std::erase_if(names, [&](const std::string& name) { return !first(name); });
-  return fitting("", word, std::move(names));
+Offer offer_known(const std::string& word, Takes takes, const Directories& directories) {
+  if (!directories.known) return {};
+  KnownNames known = directories.known(takes);
+  Offer usual = fitting("", word, std::move(known.usual));
+  return usual.names.empty() ? fitting("", word, std::move(known.others)) : usual;
+}
+
+// "primary|all" is a fixed set; what is in capitals stands for something else.
+std::vector<std::string> keywords_in(std::string_view choices) {
+  std::vector<std::string> keywords;
+  for (const std::string_view one : split_at(choices, '|')) {
+    if (std::ranges::all_of(one, [](char c) { return c < 'A' || c > 'Z'; })) keywords.emplace_back(one);
+  }
+  return keywords;
+}
+
+std::vector<std::string> keywords_at(const Command& command, std::size_t position) {
+  return keywords_in(position < command.keywords.size() ? command.keywords[position] : "");
 }
 
 Offer offer_argument(const std::string& word, Takes takes, const Directories& directories) {
@@ -88,9 +102,18 @@ Offer offer_argument(const std::string& word, Takes takes, const Directories& di
       return fitting("", word, std::move(topics));
     }
     case Takes::server:
-      return offer_known(word, directories.servers, [](const std::string& name) { return name.contains("://"); });
     case Takes::trashed:
-      return offer_known(word, directories.trashed, [](const std::string& name) { return name.starts_with('/'); });
+    case Takes::machine:
+    case Takes::demo_machine:
+    case Takes::master:
+    case Takes::health_code:
+    case Takes::code_or_machine:
+    case Takes::cursor:
+    case Takes::group:
+    case Takes::mirror:
+    case Takes::key:
+    case Takes::mount:
+      return offer_known(word, takes, directories);
     case Takes::snapshot:
       if (!word.contains('/')) return offer_snapshot(word, directories.remote);
       break;
@@ -105,20 +128,28 @@ Offer offer_argument(const std::string& word, Takes takes, const Directories& di
   return offer_path(word, directories.remote);
 }
 
-// "primary|all" is a fixed set; what is in capitals stands for something else.
+Takes kind_of_value(const Option& option) {
+  if (option.name == "machine") return Takes::machine;
+  if (option.name == "group") return Takes::group;
+  if (option.value == "CURSOR") return Takes::cursor;
+  if (option.value == "SERVER") return Takes::server;
+  if (option.value == "PATH" || option.name == "path" || option.name == "root") return Takes::path;
+  return option.value == "FILE" || option.value == "DIR" ? Takes::local : Takes::text;
+}
+
+std::vector<std::string> keywords_of(const Option& option) {
+  if (option.value == "WHEN") return keywords_in("now|beginning");
+  if (option.value == "WHERE") return keywords_in("local");
+  if (option.value == "ROLE") return keywords_in("master|shadow|chunkserver|client|reader|admin|metrics");
+  if (option.value != "KIND") return keywords_in(option.value);
+  std::vector<std::string> kinds(bus::kEventKinds.begin(), bus::kEventKinds.end());
+  kinds.insert(kinds.end(), bus::kLiveEventKinds.begin(), bus::kLiveEventKinds.end());
+  return kinds;
+}
+
 Offer offer_value(const std::string& word, const Option& option, const Directories& directories) {
-  if (option.value == "SERVER") return offer_argument(word, Takes::server, directories);
-  if (option.value == "PATH") return offer_argument(word, Takes::path, directories);
-  if (option.value == "FILE" || option.value == "DIR") return offer_argument(word, Takes::local, directories);
-  std::vector<std::string> values;
-  for (std::string_view left = option.value; left.contains('|') || !values.empty();) {
-    const std::size_t end = left.find('|');
-    const std::string_view one = left.substr(0, end);
-    if (std::ranges::all_of(one, [](char c) { return c < 'A' || c > 'Z'; })) values.emplace_back(one);
-    if (end == std::string_view::npos) break;
-    left.remove_prefix(end + 1);
-  }
-  return fitting("", word, std::move(values));
+  const Takes takes = kind_of_value(option);
+  return takes == Takes::text ? fitting("", word, keywords_of(option)) : offer_argument(word, takes, directories);
 }
 
 // The option that takes its value from the next word.
@@ -146,17 +177,35 @@ Offer offer_option(const std::string& word, const Command& command, const Direct
   return fitting("", word, std::move(names));
 }
 
+Offer offer_operand(const Typing& typing, const Command& command, std::size_t position,
+                    const Directories& directories) {
+  if (&command == &kHelp && position > 0)
+    return fitting("", typing.word, next_words_of_verbs({typing.before.begin() + 1, typing.before.end()}));
+  if (&command == &kWhy && typing.before.back() == "server")
+    return offer_known(typing.word, Takes::server, directories);
+  const Takes last = takes_at(command, position, position + 1);
+  Offer found = offer_argument(typing.word, last, directories);
+  // `put a b` may go on with another file, or with the target.
+  const Takes before = takes_at(command, position, position + 2);
+  if (found.names.empty() && before != last && command.arguments_max > command.takes.size())
+    return offer_argument(typing.word, before, directories);
+  std::vector<std::string> names = keywords_at(command, position);
+  if (names.empty()) return found;
+  names.insert(names.end(), found.names.begin(), found.names.end());
+  return fitting("", typing.word, std::move(names));
+}
+
 }  // namespace
 
 Offer offer(const Typing& typing, const Directories& directories) {
   if (typing.local) return offer_path(typing.word, directories.local);
   Found found = find_command(typing.before);
-  // `health` is a verb, and the first word of others.
-  const bool family = !typing.word.starts_with('-') && !next_words_of_verbs(typing.before).empty();
-  if (typing.before.empty() || family) {
-    return fitting("", typing.word, next_words_of_verbs(typing.before));
-  }
-  if (found.command == nullptr) return {};
+  // `health` and `mirror` are commands with arguments, and also the first words of other commands.
+  std::vector<std::string> verbs = next_words_of_verbs(typing.before);
+  if (!verbs.empty() && found.command != nullptr)
+    std::ranges::move(keywords_at(*found.command, 0), std::back_inserter(verbs));
+  Offer next_word = fitting("", typing.word, std::move(verbs));
+  if (!next_word.names.empty() || found.command == nullptr) return next_word;
   const Command& command = *found.command;
   std::size_t position = 0;
   const Option* waiting = nullptr;
@@ -167,15 +216,7 @@ Offer offer(const Typing& typing, const Directories& directories) {
   }
   if (waiting != nullptr) return offer_value(typing.word, *waiting, directories);
   if (typing.word.starts_with('-')) return offer_option(typing.word, command, directories);
-  if (position >= command.arguments_max) return {};
-  if (&command == &kHelp && position > 0)
-    return fitting("", typing.word, next_words_of_verbs({typing.before.begin() + 1, typing.before.end()}));
-  const Takes last = takes_at(command, position, position + 1);
-  Offer found_names = offer_argument(typing.word, last, directories);
-  // `put a b` may go on with another file, or with the target.
-  const Takes before = takes_at(command, position, position + 2);
-  const bool other = found_names.names.empty() && before != last && command.arguments_max > command.takes.size();
-  return other ? offer_argument(typing.word, before, directories) : found_names;
+  return position < command.arguments_max ? offer_operand(typing, command, position, directories) : Offer();
 }
 
 // Extends the word to the common start of the names. After a single one comes a space, unless it is a directory.

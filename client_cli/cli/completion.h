@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client_cli/cli/session/command.h"
 #include "client_cli/cli/session/words.h"
 
 namespace gfs::cli {
@@ -20,12 +21,17 @@ struct Completion {
 
 // The names in a directory; directories end with a slash.
 using Names = std::function<std::vector<std::string>(const std::string& directory)>;
-using Things = std::function<std::vector<std::string>()>;
+
+// The names of one kind of argument, such as servers.
+struct KnownNames {
+  std::vector<std::string> usual;
+  std::vector<std::string> others = {};  // such as addresses and ids; offered only if no usual name fits
+};
+
 struct Directories {
   Names remote;  // gets paths as they were typed, perhaps relative
   Names local;
-  Things servers = {};  // addresses and ids
-  Things trashed = {};  // items and old paths
+  std::function<KnownNames(Takes)> known = {};
 };
 
 // What may stand in the place of the word at the cursor.

@@ -1,4 +1,5 @@
-// What completion can offer in a session: names in the cluster and on this machine, servers, the trash.
+// What completion can offer in a session: paths in the cluster and on this machine, and the names of servers, cursors
+// and the like.
 #pragma once
 
 #include <chrono>
@@ -21,8 +22,7 @@ class CompletionSources {
 
  private:
   std::vector<std::string> remote_names(const std::string& directory);
-  std::vector<std::string> servers();
-  std::vector<std::string> trashed();
+  KnownNames known(Takes takes);
   template <class T>
   Result<T> ask(std::function<Task<T>(Filesystem&)> query);
 

@@ -149,9 +149,14 @@ Directories fake() {
     if (directory == ".") return {"local.txt"};
     return {};
   };
-  auto servers = [] { return std::vector<std::string>{"tcp://a:7510", "tcp://b:7510", "0a1b"}; };
-  auto trashed = [] { return std::vector<std::string>{"@1f", "/logs/old", "@2", "/logs/older"}; };
-  return {remote, local, servers, trashed};
+  auto known = [](Takes takes) -> KnownNames {
+    if (takes == Takes::server) return {{"pi1", "pi2"}, {"tcp://a:7510", "tcp://b:7510", "0a1b"}};
+    if (takes == Takes::trashed) return {{"/logs/old", "/logs/older"}, {"@1f", "@2"}};
+    if (takes == Takes::machine || takes == Takes::demo_machine || takes == Takes::master) return {{"pi1", "pi3"}};
+    if (takes == Takes::health_code) return {{"GFS_RAISED"}, {"GFS_OTHER", "GFS_RAISED"}};
+    return {};
+  };
+  return {remote, local, known};
 }
 
 TEST(Completion, VerbsAndPaths) {
@@ -188,6 +193,27 @@ TEST(Completion, VerbsAndPaths) {
       {"cat \"/lo", "", {"logs/", "lost"}},
       {"server info t", "cp://", {"tcp://a:7510", "tcp://b:7510"}},
       {"server info 0", "a1b ", {}},
+      {"server info ", "pi", {"pi1", "pi2"}},
+      {"why server ", "pi", {"pi1", "pi2"}},
+      {"why chunk ", "", {}},
+      {"why n", "ot-replicating ", {}},
+      {"scrub start ", "", {"all", "pi1", "pi2"}},
+      {"machine replace ", "pi", {"pi1", "pi3"}},
+      {"demo stop ", "pi", {"pi1", "pi3"}},
+      {"master transfer ", "pi", {"pi1", "pi3"}},
+      {"health ", "", {"ack", "detail", "mute", "test", "unmute"}},
+      {"health --c", "heck ", {}},
+      {"health ack ", "GFS_RAISED ", {}},
+      {"health ack GFS_O", "THER ", {}},
+      {"health mute GFS_X --machine ", "pi", {"pi1", "pi3"}},
+      {"watch --kind file.com", "plete ", {}},
+      {"watch --kind=leader", ".changed ", {}},
+      {"watch --from b", "eginning ", {}},
+      {"cursor set c ", "", {"beginning", "now"}},
+      {"log level d", "ebug ", {}},
+      {"key invite --role r", "eader ", {}},
+      {"key invite --path /log", "s/", {}},
+      {"mirror /log", "s/", {}},
       {"trash restore @1", "f ", {}},
       {"trash purge /l", "ogs/old", {"/logs/old", "/logs/older"}},
       {"find / -type ", "", {"b", "c", "d", "f", "l", "p", "s"}},

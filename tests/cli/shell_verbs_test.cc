@@ -1,8 +1,11 @@
 // Features of shell and script lines: patterns, pipes, redirection, and several paths in one command.
+#include <fcntl.h>
 #include <gmock/gmock.h>
+#include <unistd.h>
 
 #include <filesystem>
 
+#include "base/runtime/unique_fd.h"
 #include "tests/cli/cli_fixture.h"
 
 namespace gfs::cli {
@@ -68,6 +71,43 @@ TEST_F(ShellVerbsTest, WhatFitsAPatternIsNoTargetOnThisMachine) {
   std::filesystem::current_path(before);
   EXPECT_EQ(said.code, 0) << said.err;
   EXPECT_EQ(read_file(local("a")) + read_file(local("b")), "ab");
+}
+
+TEST_F(ShellVerbsTest, PutWithoutATargetUsesTheCurrentDirectory) {
+  for (const char* name : {"a.log", "b.log", "c.txt", "d/c.txt", "at-the-root"}) write_file(local(name), name);
+  EXPECT_EQ(script("put " + local("c.txt") + "; cat c.txt").out, "c.txt");
+  EXPECT_EQ(script("put " + local("*.log") + "; cat a.log b.log").out, "a.logb.log") << "no match is the target";
+  EXPECT_EQ(script("put -r --update " + local("d") + "; cat c.txt d/c.txt").out, "c.txtd/c.txt");
+  EXPECT_THAT(gfs({"put", "-"}).err, HasSubstr("needs a file's name"));
+  ok({"put", local("at-the-root")});
+  ok({"rm", "/at-the-root"});
+}
+
+TEST_F(ShellVerbsTest, TotalsHaveUnitsOnlyOnATerminal) {
+  put("a", std::string(2048, 'x'));
+  const UniqueFd screen(posix_openpt(O_RDWR | O_NOCTTY));
+  ASSERT_EQ(unlockpt(screen.get()), 0);
+  for (const std::vector<std::string>& words : {std::vector<std::string>{"df"}, {"du", top_}}) {
+    EXPECT_THAT(ok(words), testing::MatchesRegex("[0-9]+\t[^ ]+\n"));
+    UniqueFd terminal(open(ptsname(screen.get()), O_WRONLY | O_NOCTTY));
+    EXPECT_EQ(gfs(words, "", terminal.get()).code, 0);
+    terminal.reset();
+    std::string shown;
+    for (char letter = 0; read(screen.get(), &letter, 1) == 1;) shown += letter;
+    EXPECT_THAT(shown, HasSubstr("iB "));
+  }
+}
+
+TEST_F(ShellVerbsTest, NamesAreCompletedFromTheCluster) {
+  const auto ask = [&](const std::string& line) { return ok({"completion", "zsh", "--line", "gfs-cli " + line}); };
+  ok({"cursor", "set", "camera", "now"});
+  ok({"cursor", "set", "mirror:yard", "now"});
+  EXPECT_EQ(ask("cursor rm c"), "camera\n");
+  EXPECT_EQ(ask("watch --name c"), "camera\n");
+  EXPECT_EQ(ask("mirror allow "), "yard\n");
+  EXPECT_EQ(ask("health ack GFS_MASS_D"), "GFS_MASS_DELETION\n");
+  const std::string machines = ok({"machine", "ls"});
+  EXPECT_THAT(ask("machine replace "), HasSubstr(machines.substr(0, machines.find('\t')) + "\n"));
 }
 
 TEST_F(ShellVerbsTest, OutputGoesToProgramsAndFiles) {

@@ -194,6 +194,12 @@ int DemoCluster::master_port(const Machine& machine) const {
   return directory_.first_port() + machine.index * 2 * DemoDirectory::kPortsPerDaemon;
 }
 
+std::vector<std::string> DemoCluster::names() const {
+  std::vector<std::string> names(machines_.size());
+  std::ranges::transform(machines_, names.begin(), &Machine::name);
+  return names;
+}
+
 Result<DemoCluster::Machine*> DemoCluster::machine_named(const std::string& name) {
   const auto found = std::ranges::find(machines_, name, &Machine::name);
   if (found == machines_.end()) return fail(Code::not_found, "no machine {}: the demo has pi1, pi2 and pi3", name);

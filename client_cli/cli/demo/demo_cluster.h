@@ -26,6 +26,7 @@ class DemoCluster {
   // Waits until the machine has rejoined, unless too few masters are running for that.
   Result<> start(const std::string& name);
   bool has_quorum();
+  std::vector<std::string> names() const;  // of the machines
 
   const std::string& path() const { return directory_.path(); }
   std::string key() const { return directory_.key(); }

@@ -20,6 +20,16 @@ enum class Takes {
   trashed,  // an item of the trash
   snapshot,
   verb,
+  machine,
+  demo_machine,
+  master,
+  health_code,
+  code_or_machine,
+  cursor,
+  group,  // of consumers
+  mirror,
+  key,
+  mount,
 };
 
 // The limit for commands that take a list of paths. It is more than xargs passes, and more than a pattern expands to.
@@ -41,6 +51,8 @@ struct Command {
   // {local, new_path} is `put LOCAL... PATH`. Empty: all are new_path.
   std::vector<Takes> takes = {};
   std::string_view missing_ok = {};  // the option with which it is no error if nothing fits a pattern
+  // The fixed words that Tab offers for the arguments, by place: {"", "now|beginning"}.
+  std::vector<std::string_view> keywords = {};
 };
 
 }  // namespace gfs::cli

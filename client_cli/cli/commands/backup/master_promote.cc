@@ -46,6 +46,7 @@ const Command kMasterPromote{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_promote,
+    .takes = {Takes::text},
 };
 
 }  // namespace gfs::cli

@@ -156,6 +156,7 @@ const Command kHealth{
     .arguments_max = 1,
     .run = run_health,
     .takes = {Takes::text},
+    .keywords = {"detail"},
 };
 
 }  // namespace gfs::cli

@@ -250,6 +250,7 @@ const Command kKeyRevoke{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = revoke,
+    .takes = {Takes::key},
 };
 
 const Command kKeyRenew{
@@ -277,6 +278,7 @@ const Command kJoin{
     .arguments_min = 1,
     .arguments_max = 64,
     .run = join,
+    .takes = {Takes::text},
 };
 
 }  // namespace gfs::cli

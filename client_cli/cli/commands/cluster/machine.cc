@@ -225,7 +225,7 @@ const Command kMachineRemove{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_machine_remove,
-    .takes = {Takes::server},
+    .takes = {Takes::machine},
 };
 
 const Command kMachineReplace{
@@ -245,7 +245,7 @@ const Command kMachineReplace{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_machine_replace,
-    .takes = {Takes::server},
+    .takes = {Takes::machine},
 };
 
 }  // namespace gfs::cli

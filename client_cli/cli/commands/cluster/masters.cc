@@ -181,6 +181,7 @@ const Command kMasterAdd{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = add,
+    .takes = {Takes::text},
 };
 
 const Command kMasterRemove{
@@ -197,6 +198,7 @@ const Command kMasterRemove{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = remove,
+    .takes = {Takes::master},
 };
 
 const Command kMasterTransfer{
@@ -211,6 +213,7 @@ const Command kMasterTransfer{
     .options = {},
     .arguments_max = 1,
     .run = transfer,
+    .takes = {Takes::master},
 };
 
 }  // namespace gfs::cli

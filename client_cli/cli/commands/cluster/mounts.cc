@@ -97,6 +97,7 @@ const Command kMounts{
         "`silent` if it has not renewed its lease for 10 seconds. OPEN and LOCKED count\n"
         "files. Piped output is tab-separated, with SEEN in milliseconds and without\n"
         "VERSION. --json has the version, the key and more counters.\n"
+        "To mount the cluster, use the program gfs-mount.\n"
         "Example: mounts",
     .options = {},
     .run = list_mounts,
@@ -117,7 +118,7 @@ const Command kMountsEvict{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = evict_mount,
-    .takes = {Takes::text},
+    .takes = {Takes::mount},
 };
 
 }  // namespace gfs::cli

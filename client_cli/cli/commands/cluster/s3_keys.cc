@@ -200,6 +200,7 @@ const Command kS3KeyAdd{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = add_access_key,
+    .takes = {Takes::text},
 };
 
 const Command kS3Public{
@@ -219,6 +220,7 @@ const Command kS3Public{
     .arguments_max = 2,
     .run = switch_public,
     .takes = {Takes::text},
+    .keywords = {"", "on|off"},
 };
 
 }  // namespace gfs::cli

@@ -84,6 +84,7 @@ const Command kWhy{
     .arguments_max = 2,
     .run = run_why,
     .takes = {Takes::text},
+    .keywords = {"chunk|server|not-replicating"},
 };
 
 }  // namespace gfs::cli

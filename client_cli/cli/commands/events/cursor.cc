@@ -96,7 +96,8 @@ const Command kCursorSet{
     .arguments_min = 2,
     .arguments_max = 2,
     .run = set,
-    .takes = {Takes::text},
+    .takes = {Takes::cursor, Takes::text},
+    .keywords = {"", "now|beginning"},
 };
 
 const Command kCursorRm{
@@ -111,7 +112,7 @@ const Command kCursorRm{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = remove,
-    .takes = {Takes::text},
+    .takes = {Takes::cursor},
 };
 
 }  // namespace gfs::cli

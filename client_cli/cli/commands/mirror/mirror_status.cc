@@ -94,7 +94,7 @@ const Command kMirrorAllow{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = allow_mirror,
-    .takes = {Takes::text},
+    .takes = {Takes::mirror},
 };
 
 }  // namespace gfs::cli

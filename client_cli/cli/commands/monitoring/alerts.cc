@@ -75,7 +75,7 @@ const Command kHealthAck{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_acknowledge,
-    .takes = {Takes::text},
+    .takes = {Takes::health_code},
 };
 
 const Command kHealthMute{
@@ -95,7 +95,7 @@ const Command kHealthMute{
     .arguments_min = 2,
     .arguments_max = 2,
     .run = run_mute,
-    .takes = {Takes::text, Takes::text},
+    .takes = {Takes::code_or_machine, Takes::text},
 };
 
 const Command kHealthUnmute{
@@ -108,7 +108,7 @@ const Command kHealthUnmute{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_unmute,
-    .takes = {Takes::text},
+    .takes = {Takes::code_or_machine},
 };
 
 const Command kHealthTest{

@@ -54,6 +54,7 @@ const Command kLogLevel{
     .arguments_max = kManyArguments,
     .run = run_log_level,
     .takes = {Takes::text, Takes::server},
+    .keywords = {"debug|info|warn|error"},
 };
 
 }  // namespace gfs::cli

@@ -146,7 +146,7 @@ const Command kGroupRetry{
     .arguments_min = 2,
     .arguments_max = 2,
     .run = retry,
-    .takes = {Takes::path, Takes::text},
+    .takes = {Takes::path, Takes::group},
 };
 
 const Command kGroupRm{
@@ -162,7 +162,7 @@ const Command kGroupRm{
     .arguments_min = 2,
     .arguments_max = 2,
     .run = remove,
-    .takes = {Takes::path, Takes::text},
+    .takes = {Takes::path, Takes::group},
 };
 
 }  // namespace gfs::cli

@@ -59,6 +59,7 @@ const Command kGcAllow{
     .arguments_max = 1,
     .run = run_gc_allow,
     .takes = {Takes::server},
+    .keywords = {"all"},
 };
 
 }  // namespace gfs::cli

@@ -59,6 +59,7 @@ const Command kGcPurge{
     .arguments_max = 1,
     .run = run_gc_purge,
     .takes = {Takes::server},
+    .keywords = {"all"},
 };
 
 }  // namespace gfs::cli

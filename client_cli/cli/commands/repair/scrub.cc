@@ -136,6 +136,7 @@ const Command kScrubStatus{
     .arguments_max = 1,
     .run = status,
     .takes = {Takes::server},
+    .keywords = {"all"},
 };
 
 const Command kScrubStart{
@@ -151,6 +152,7 @@ const Command kScrubStart{
     .arguments_max = 1,
     .run = start,
     .takes = {Takes::server},
+    .keywords = {"all"},
 };
 
 const Command kScrubPause{
@@ -166,6 +168,7 @@ const Command kScrubPause{
     .arguments_max = 1,
     .run = pause,
     .takes = {Takes::server},
+    .keywords = {"all"},
 };
 
 const Command kScrubResume{
@@ -179,6 +182,7 @@ const Command kScrubResume{
     .arguments_max = 1,
     .run = resume,
     .takes = {Takes::server},
+    .keywords = {"all"},
 };
 
 }  // namespace gfs::cli

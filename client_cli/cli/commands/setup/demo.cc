@@ -103,7 +103,7 @@ const Command kDemoStop{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = [](Session& session, const Arguments& arguments) { return switch_machine(session, arguments[0], false); },
-    .takes = {Takes::server},
+    .takes = {Takes::demo_machine},
 };
 
 const Command kDemoStart{
@@ -119,7 +119,7 @@ const Command kDemoStart{
     .arguments_min = 1,
     .arguments_max = 1,
     .run = [](Session& session, const Arguments& arguments) { return switch_machine(session, arguments[0], true); },
-    .takes = {Takes::server},
+    .takes = {Takes::demo_machine},
 };
 
 }  // namespace gfs::cli

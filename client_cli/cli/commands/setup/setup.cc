@@ -250,6 +250,7 @@ const Command kSetup{
     .arguments_max = 64,
     .run = setup,
     .takes = {Takes::text},
+    .keywords = {"master|join"},
 };
 
 }  // namespace gfs::cli

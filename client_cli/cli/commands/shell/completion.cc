@@ -63,6 +63,7 @@ const Command kCompletion{
     .arguments_max = 1,
     .run = run_completion,
     .takes = {Takes::text},
+    .keywords = {"bash|zsh|fish"},
 };
 
 }  // namespace gfs::cli
