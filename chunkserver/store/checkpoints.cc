@@ -58,6 +58,8 @@ Task<> Checkpoints::write_meta(ChunkHandle handle) {
       chunks_.dirty().erase(handle);
       co_return;
     }
+    // No start looks at the data file once the records are gone. A bad one must not keep the journal from being trimmed.
+    if (activity.tail_garbage && !chunk->suspect) (void)co_await syncs_.cut_tail(chunk).outcome();
     meta = state_of(*chunk);
     meta.checksums = chunk->checksums;
     meta.records = chunk->records;

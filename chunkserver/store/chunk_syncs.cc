@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "chunkserver/store/chunk_use.h"
 
@@ -76,6 +77,16 @@ Task<> ChunkSyncs::sync_data_file(Chunk* chunk, Lsn through, MutationJournal::Ne
 }
 
 Task<> ChunkSyncs::sync_names(Chunk* chunk) { co_await core_.await_syncs(core_.begin_name_syncs(chunk->handle)); }
+
+Task<> ChunkSyncs::cut_tail(Chunk* chunk) {
+  CHECK(chunk->activity->in_flight.empty(), "the bytes beyond a chunk's length belong to no mutation");
+  const std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
+  if (co_await file->size() > chunk->length) {
+    co_await file->truncate(chunk->length);
+    co_await sync_data_file(chunk, chunk->data_synced_lsn);
+  }
+  chunk->activity->tail_garbage = false;
+}
 
 // If this record fails too, so does the intent behind it.
 void ChunkSyncs::repeat_failed_durable_record(Chunk* chunk) {

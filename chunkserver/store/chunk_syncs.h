@@ -27,6 +27,9 @@ class ChunkSyncs {
   Task<> sync_data(Chunk* chunk);
   Task<> sync_data_file(Chunk* chunk, Lsn through, MutationJournal::Need record = MutationJournal::Need::written);
   Task<> sync_names(Chunk* chunk);
+  // Durably removes the bytes beyond the chunk's length, which would otherwise reappear in a later gap. No mutation may be
+  // in flight.
+  Task<> cut_tail(Chunk* chunk);
   void note_synced(Chunk* chunk, Lsn through);
   // Syncs the journal in the background once these calls pause, so that a power cut puts no synced chunk in doubt.
   void sync_records_soon();

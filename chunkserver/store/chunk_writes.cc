@@ -308,10 +308,7 @@ Task<> ChunkWrites::make_way(Write* write) {
   }
   if (!activity.tail_garbage) co_return;
   co_await drained(chunk);
-  std::shared_ptr<File> file = co_await core_.files.open(mutation.handle, true);
-  CHECK(activity.in_flight.empty(), "the bytes beyond a chunk's length belong to no mutation");
-  co_await file->truncate(chunk->length);
-  activity.tail_garbage = false;
+  co_await syncs_.cut_tail(chunk);
 }
 
 Task<> ChunkWrites::plan_change(Write* write) {

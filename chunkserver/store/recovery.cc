@@ -283,10 +283,7 @@ Task<> Recovery::settle(ChunkHandle handle) {
   // A replica that an earlier start has put in doubt has had only promises since.
   const auto is_promise = [](const Tail& tail) { return std::holds_alternative<PromiseRecord>(tail.record); };
   const bool may_cut = file && !may_lack_records(handle) && !(chunk->suspect && std::ranges::all_of(tails, is_promise));
-  if (may_cut) {
-    const std::uint64_t size = co_await (*file)->size();
-    if (size > chunk->length) co_await (*file)->truncate(chunk->length);
-  }
+  if (may_cut) co_await store_.syncs_.cut_tail(chunk);
   if (may_cut && !lost_fills.empty()) co_await undo_fills(chunk, std::move(lost_fills));
   // Bytes that are only in the page cache are not durable; the next sync covers them.
   if (chunk->committed_lsn > chunk->data_synced_lsn) chunk->bulk_lsn = chunk->committed_lsn;

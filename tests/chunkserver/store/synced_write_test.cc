@@ -79,6 +79,40 @@ TEST_F(SyncedWrite, WaitsForItsRecordAfterACheckpoint) {
   }
 }
 
+TEST_F(SyncedWrite, StaysUndoneAfterASecondPowerCut) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    SCOPED_TRACE(seed);
+    begin(seed);
+    world.run_for(300ms);  // so the start finds nothing else to sync
+    life.reset();
+    platter->set_content(data_path(kChunk), acknowledged + "bytes whose record was lost");
+    open();
+    ASSERT_TRUE(world.run(store().syncs().settle_rested()));
+    ASSERT_TRUE(put(mutation(kChunk, 1, ++serial, kSize + 100, "end")) && sync());
+    life.reset();
+    platter->power_cut();
+    open();
+    EXPECT_TRUE(read_all().value_or("") == acknowledged + std::string(100, '\0') + "end");
+  }
+}
+
+TEST_F(SyncedWrite, LeavesNoBytesOfAFailedWriteInALaterGap) {
+  for (std::uint64_t seed = 1; seed <= 24; ++seed) {
+    SCOPED_TRACE(seed);
+    begin(seed);
+    platter->set_errors(data_path(kChunk), {.write = true});
+    ASSERT_FALSE(world.run(add()));
+    platter->set_errors(data_path(kChunk), {});
+    platter->set_content(data_path(kChunk), acknowledged + sent.substr(0, 50));
+    if (seed % 2 == 0) checkpoint_and_reopen();
+    ASSERT_TRUE(put(mutation(kChunk, 1, serial, kSize + 100, "end")) && sync());
+    life.reset();
+    platter->power_cut();
+    open();
+    EXPECT_TRUE(read_all().value_or("") == acknowledged + std::string(100, '\0') + "end");
+  }
+}
+
 TEST_F(SyncedWrite, LeavesNoDoubtAfterAMoment) {
   begin(1);
   ASSERT_TRUE(world.run(add()));
