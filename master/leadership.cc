@@ -402,7 +402,7 @@ void Leadership::start(Addresses addresses) {
   group_.spawn(replica_search_.run());
   group_.spawn(overwrite_stamper_.take_over(replica_.events));
   group_.spawn(confirm_epoch(&state_, &journal_, &layout_, &executor_,
-                             RestoredSizes(state_, journal_, servers_, syncer_, executor_)));
+                             RestoredSizes(state_, journal_, layout_.restores, syncer_, executor_)));
   group_.spawn(snapshots_.run());
   group_.spawn(scheduler_.run());
   policies_.on_replicas_changed([this](InodeId file) {

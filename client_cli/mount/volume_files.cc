@@ -170,6 +170,7 @@ Task<bus::MountLook::Reply> Volume::Parts::look_for_open(const Node* file, std::
   bus::MountLook ask{.inode = file->record.inode, .names = std::move(names)};
   ask.wants = bus::MountLook::kGaps | bus::MountLook::kLayout;
   if (!MUTANT("mount_ignores_revision")) ask.wants |= bus::MountLook::kWriteState;
+  if (writes) ask.wants |= bus::MountLook::kOpenToWrite;
   if (file->pages) ask.known_ctime_ns = file->pages->reported.ctime_ns;
   co_return co_await leased.look(std::move(ask));
 }

@@ -1,12 +1,10 @@
 #include "master/backup/restored_sizes.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "base/log.h"
 #include "master/backup/restored_overwrites.h"
-#include "master/state/epoch.h"
 
 namespace gfs::master {
 
@@ -34,22 +32,13 @@ Task<> RestoredSizes::collect() {
   for (ChunkHandle after;;) {
     std::size_t left = kLengthsPerTurn;
     state_.chunks().walk(after, [&](ChunkHandle handle, const Chunk& chunk) {
-      if (is_of_earlier_epoch(state_.epoch(), handle) && has_grown(handle, chunk)) pending_.insert(chunk.inode);
+      if (restores_.has_grown(handle, chunk)) pending_.insert(chunk.inode);
       after = handle;
       return --left > 0;
     });
     if (left > 0) co_return;
     co_await executor_.sleep(kBetweenLengths);
   }
-}
-
-bool RestoredSizes::has_grown(ChunkHandle handle, const Chunk& chunk) const {
-  const Inode* file = state_.names().inode(chunk.inode);
-  if (file == nullptr || chunk.sealed || chunk.shared() || state_.names().nameless_path(chunk.inode)) return false;
-  return std::ranges::any_of(servers_.all(), [&](const auto& server) {
-    const Held* held = servers_.held(server.first, handle);
-    return held != nullptr && held->length > 0 && chunk.index * state_.chunk_size() + held->length > file->size;
-  });
 }
 
 Task<> RestoredSizes::log_size(InodeId file) {

@@ -10,14 +10,15 @@
 
 #include "master/journal/journal.h"
 #include "master/layout/file_syncer.h"
+#include "master/layout/planning/restore_planner.h"
 
 namespace gfs::master {
 
 class RestoredSizes {
  public:
-  RestoredSizes(const MasterState& state, Journal& journal, const ServerTable& servers, FileSyncer& syncer,
+  RestoredSizes(const MasterState& state, Journal& journal, const RestorePlanner& restores, FileSyncer& syncer,
                 Executor& executor)
-      : state_(state), journal_(journal), servers_(servers), syncer_(syncer), executor_(executor) {}
+      : state_(state), journal_(journal), restores_(restores), syncer_(syncer), executor_(executor) {}
 
   // The first call finds the files, and must follow the ReplicaSearch. Later calls occasionally retry those that could
   // not be synced.
@@ -26,12 +27,11 @@ class RestoredSizes {
 
  private:
   Task<> collect();
-  bool has_grown(ChunkHandle handle, const Chunk& chunk) const;
   Task<> log_size(InodeId file);
 
   const MasterState& state_;
   Journal& journal_;
-  const ServerTable& servers_;
+  const RestorePlanner& restores_;
   FileSyncer& syncer_;
   Executor& executor_;
   bool collected_ = false;

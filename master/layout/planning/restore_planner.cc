@@ -36,6 +36,29 @@ Result<> RestorePlanner::check_description(InodeId file) const {
               file);
 }
 
+Result<> RestorePlanner::check_size(InodeId file, Instant now) const {
+  if (!state_.restored().is_unsettled() || !state_.check_file(file)) return {};
+  if (state_.names().inode(file)->appends) return {};  // the primary chooses the offsets
+  const std::uint32_t chunks = state_.chunks().end(file);
+  if (chunks == 0 || (chunks == 1 && state_.chunks().part(file))) return {};
+  const ChunkHandle handle = state_.chunks().at(file, chunks - 1);
+  const std::optional<Chunk> last = state_.chunks().find(handle);
+  if (!last) return {};
+  const bool waits = is_old(handle, *last) && find(handle, *last, now).what == Finding::What::wait;
+  if (!waits && !has_grown(handle, *last)) return {};
+  return fail(Code::unavailable, "file {}: the restored master does not know its size yet", file);
+}
+
+bool RestorePlanner::has_grown(ChunkHandle handle, const Chunk& chunk) const {
+  if (!is_of_earlier_epoch(state_.epoch(), handle)) return false;
+  const Inode* file = state_.names().inode(chunk.inode);
+  if (file == nullptr || chunk.sealed || chunk.shared() || state_.names().nameless_path(chunk.inode)) return false;
+  return std::ranges::any_of(servers_.all(), [&](const auto& server) {
+    const Held* held = servers_.held(server.first, handle);
+    return held != nullptr && held->length > 0 && chunk.index * state_.chunk_size() + held->length > file->size;
+  });
+}
+
 SetSizeOp RestorePlanner::growth_op(InodeId file, std::uint64_t size) const {
   const bool keeps_mtime = !sizes_updated_ && !state_.epoch_confirmed() && file <= inodes_of(state_.epoch()) &&
                            state_.level() >= kLevelOfObjects;

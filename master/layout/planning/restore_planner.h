@@ -62,6 +62,10 @@ class RestorePlanner {
   Result<> check_current(ChunkHandle handle, const Chunk& chunk) const;
   // unavailable: the file may have changed since the backup, so its description may be outdated.
   Result<> check_description(InodeId file) const;
+  // unavailable: the file may have another size than the backup says, so a writer must not rely on the logged one.
+  Result<> check_size(InodeId file, Instant now) const;
+  // A replica of this chunk from an earlier epoch ends beyond the logged size of its file.
+  bool has_grown(ChunkHandle handle, const Chunk& chunk) const;
   // It was settled in this epoch and has not been active since.
   bool is_restoring(ChunkHandle handle, const Chunk& chunk) const;
   // A replica of this length ends before its file does. The rest is a hole, or was truncated after the backup.

@@ -3,6 +3,7 @@
 // epoch.
 #include <algorithm>
 
+#include "bus/messages/client/mount.h"
 #include "master/state/epoch.h"
 #include "tests/master/master_fixture.h"
 
@@ -285,6 +286,24 @@ TEST_F(EpochTest, AnUnchangedChunkIsReadAtOnceInTheNewEpoch) {
   ASSERT_TRUE(wait([&] { return late.registered(); }));
   Result<bus::ChunkLayout> still = call_until_ok(bus::LocateForWrite{file, 0, after->version});
   ASSERT_TRUE(still) << still.error().text();
+}
+
+TEST_F(EpochTest, AMountOpensAGrownFileForWritingOnlyWithItsNewSize) {
+  const ChunkHandle unchanged = written("/unchanged").handle;
+  (void)written("/grown");
+  const auto copy = copy_directory();
+  go_on("b");
+  for (const auto& one : servers) {
+    if (auto* held = one->holding(unchanged)) held->length = 0;
+  }
+  start_copy(copy, 0);
+  ASSERT_TRUE(everybody_up());
+  world.clock.run_for(1s);
+  EXPECT_TRUE(call(bus::MountLook{.path = "/grown"})) << "a reader asks the chunkservers for the size";
+  EXPECT_TRUE(call(bus::MountLook{.path = "/unchanged", .wants = bus::MountLook::kOpenToWrite}));
+  const auto opened = call_until_ok(bus::MountLook{.path = "/grown", .wants = bus::MountLook::kOpenToWrite}, 30s);
+  ASSERT_TRUE(opened) << opened.error().text();
+  EXPECT_EQ(opened->record.size, 100u);
 }
 
 // One chunk whose content is not known yet does not keep clients from reading the others.
