@@ -54,7 +54,7 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_SERVERS_NEARLY_FULL", "some servers have less than 5 % free disk space; see `server ls`"},
     HealthCode{"GFS_CHUNKS_LOST",
                "some chunks have no reachable replica that is known to be complete; find their servers with `server "
-               "ls` and bring them back; `find / --health unreadable` lists the affected files"},
+               "ls` and bring them back; `find / --health unreadable` lists any files that cannot be read"},
     HealthCode{"GFS_CHUNKS_CORRUPT",
                "some replicas have corrupt blocks and are being replaced if a healthy replica exists; see `repair ls`"},
     HealthCode{"GFS_CHUNKS_SUSPECT",

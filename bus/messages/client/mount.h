@@ -100,7 +100,9 @@ struct MountLook {
   static constexpr std::uint32_t kWriteState = 128;
   // Keeps the file for `reader` during kReadMs, even if it is removed. A request of that reader without it ends the hold.
   static constexpr std::uint32_t kHold = 256, kReadMs = 20'000;
-  static constexpr std::uint32_t kOpenToWrite = 512;  // the files in `open` have writers without a claim
+  // The files in `open` have writers without a claim. The inode is being opened for writing, so the request fails with
+  // `unavailable` until a restored master knows its size.
+  static constexpr std::uint32_t kOpenToWrite = 512;
   struct Space {
     // In bytes of files, within the quotas. Deleted data that can be purged counts as free.
     std::uint64_t total = 0, free = 0;
