@@ -308,7 +308,9 @@ std::optional<std::uint64_t> Leadership::free_space() {
   return space.partial || space.total == 0 ? std::nullopt : std::optional(space.free);
 }
 
-Task<std::vector<std::string>> Leadership::older_clients() { return list_older_clients(&mounts_.sessions, &gateways_); }
+Task<std::vector<std::string>> Leadership::older_clients() {
+  return list_older_clients(&servers_, members_ ? members_->swim() : nullptr, &mounts_.sessions, &gateways_);
+}
 
 void Leadership::guard() {
   journal_.guard([this]() -> Result<> {

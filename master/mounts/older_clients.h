@@ -1,15 +1,19 @@
-// Lists the mounts and gateways that run an older version than this master, for `upgrade finalize`.
+// Lists the chunkservers, mounts and gateways that run an older version than this master, for `upgrade finalize`.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "gossip/gossip_service.h"
 #include "master/mounts/session_service.h"
 #include "master/objects/gateway_reports.h"
+#include "master/servers/server_table.h"
 
 namespace gfs::master {
 
-// Returns at most 100 texts, such as "the mount pi2:/mnt/gfs (<0.7.0)". Both arguments outlive the task.
-Task<std::vector<std::string>> list_older_clients(SessionService* mounts, const GatewayReports* gateways);
+// Returns at most 100 texts, such as "the mount pi2:/mnt/gfs (version <0.7.0)". The arguments outlive the task.
+// `swim` is null if this master does not gossip.
+Task<std::vector<std::string>> list_older_clients(const ServerTable* servers, const gossip::Swim* swim,
+                                                  SessionService* mounts, const GatewayReports* gateways);
 
 }  // namespace gfs::master

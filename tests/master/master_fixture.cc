@@ -238,6 +238,7 @@ Task<> FakeServer::join() {
                           ends.there,
                           named};
   ask.parts = copies_parts;
+  ask.punches = punches;
   ask.name = name;
   Result<bus::RegisterServer::Reply> reply =
       co_await endpoint_->call(bus::Peer::at(kMasterAddress), std::move(ask)).outcome();

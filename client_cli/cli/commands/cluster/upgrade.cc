@@ -12,7 +12,7 @@ Result<int> finalize(Session& session, const Arguments& arguments) {
   if (!done) return fail(std::move(done));
   const auto ask = [](Filesystem& filesystem) { return filesystem.diagnose(); };
   for (const std::string& one : session.run<bus::Diagnose::Reply>(ask).value_or(bus::Diagnose::Reply()).older_clients)
-    session.warn(one + " is older than the servers, so newer guarantees do not apply to it; upgrade and restart it");
+    session.warn(one + " is older than the masters, so newer guarantees do not apply to it; upgrade and restart it");
   print_mutation(session, arguments, Json::object());
   return kOk;
 }
@@ -28,7 +28,8 @@ const Command kUpgradeFinalize{
         "After an upgrade, the master writes only what the previous version can read, so\n"
         "that you can roll back. Until you run this command, changes that the previous\n"
         "version could not read are refused or are made in the old way. Upgrade all\n"
-        "masters first. It warns of mounts and S3 gateways that run an older version.\n"
+        "masters first. It warns of chunkservers, mounts and S3 gateways that run an\n"
+        "older version.\n"
         "Example: upgrade finalize",
     .options = with_request_options(),
     .run = finalize,
