@@ -244,6 +244,7 @@ void StateUpdate::before_attach(InodeId directory, InodeId id) {
 void StateUpdate::after_create(const NamePlace& at, InodeId name) {
   events.created(at, name);
   if (names.resolve(name) == name && names.inode(name)->type != FileType::directory) note_written(name);
+  if (names.resolve(name) != name) note_source_active(at.parent);
   arrivals().note_added(name);
 }
 

@@ -56,5 +56,17 @@ TEST_F(MountOnSite, APunchEndsIfAnOlderChunkserverRegistersMeanwhile) {
   EXPECT_EQ(result.error().code, Code::unknown_kind);
 }
 
+TEST_F(MountOnSite, AHardLinkIntoADirectoryEndsItsSilence) {
+  ASSERT_TRUE(world.run(scene.client().make_directory(in_cluster("new")), 60s));
+  ASSERT_TRUE(world.run(scene.client().set_expected({in_cluster("new"), to_ms(1min)}), 60s));
+  ASSERT_TRUE(world.run(create("staged", 10), 60s));
+  ASSERT_TRUE(world.run(file->close(), 60s));
+  world.run_for(2min);
+  ASSERT_TRUE(summary().contains("has had no write"));
+  ASSERT_TRUE(world.run(calls().link("staged", "new/file"), 60s));
+  world.run_for(10s);
+  EXPECT_FALSE(summary().contains("has had no write"));
+}
+
 }  // namespace
 }  // namespace gfs::sim::mounts
