@@ -68,5 +68,15 @@ TEST_F(MountOnSite, AHardLinkIntoADirectoryEndsItsSilence) {
   EXPECT_FALSE(summary().contains("has had no write"));
 }
 
+TEST_F(MountOnSite, ADirectoryThatExpectsWritesGoesToTheTrash) {
+  const InodeId gate = world.run(scene.client().make_directory(in_cluster("gate")), 60s).value().inode;
+  ASSERT_TRUE(world.run(scene.client().set_expected({in_cluster("gate"), to_ms(1min)}), 60s));
+  ASSERT_TRUE(world.run(calls().remove("gate", true), 60s));
+  world.run_for(2min);
+  ASSERT_TRUE(world.run(scene.client().restore_trash(gate, in_cluster("gate")), 60s));
+  world.run_for(10s);
+  EXPECT_TRUE(summary().contains("has had no write"));
+}
+
 }  // namespace
 }  // namespace gfs::sim::mounts

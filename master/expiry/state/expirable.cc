@@ -80,12 +80,15 @@ bool has_running_job(const MasterState& state, InodeId name, WallMs now) {
   return false;
 }
 
+bool has_own_rules(const MasterState& state, InodeId directory) {
+  const Namespace& names = state.names();
+  return state.expiry().find(directory) != nullptr || names.policies().find(directory) != nullptr ||
+         names.retention().rule(directory) != nullptr || state.work().sources().contains(directory);
+}
+
 bool is_referenced(const MasterState& state, InodeId directory) {
   const Namespace& names = state.names();
-  if (state.expiry().find(directory) != nullptr || names.policies().find(directory) != nullptr ||
-      names.retention().rule(directory) != nullptr || has_group(state.directory_groups(), directory) ||
-      state.work().sources().contains(directory))
-    return true;
+  if (has_own_rules(state, directory) || has_group(state.directory_groups(), directory)) return true;
   for (const InodeId root : {directory, names.inode(directory)->parent}) {
     if (!find_xattr(names, root, bus::kBucketsXattr).empty()) return true;
   }

@@ -27,6 +27,8 @@ WallMs ages_from(const Namespace& names, InodeId name, const ExpiryRule& rule);
 bool is_in_use(const MasterState& state, InodeId file, WallMs now);
 // Whether a worker of a group above this name is processing its file.
 bool has_running_job(const MasterState& state, InodeId name, WallMs now);
+// Whether `setpolicy` has set anything on the directory itself.
+bool has_own_rules(const MasterState& state, InodeId directory);
 // Whether a key, a mount, a policy, a schedule, a group or a cursor refers to the directory, or it is or holds buckets.
 bool is_referenced(const MasterState& state, InodeId directory);
 // Whether an unfinished file is expected to get a name below the directory.

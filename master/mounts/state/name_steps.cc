@@ -2,21 +2,13 @@
 #include <utility>
 
 #include "bus/messages/client/master.h"
+#include "master/expiry/state/expirable.h"
 #include "master/mounts/state/mount_batch.h"
 #include "master/namespace/hard_links.h"
 #include "master/namespace/removal.h"
 #include "master/namespace/tree_walk.h"
 
 namespace gfs::master {
-
-namespace {
-
-bool has_own_rules(const StateUpdate& update, InodeId directory) {
-  return update.names.policies().find(directory) != nullptr || update.tables.expiry.find(directory) != nullptr ||
-         update.names.retention().rule(directory) != nullptr;
-}
-
-}  // namespace
 
 MountBatch::Applied MountBatch::create(const Step& step) {
   Result<Entry> entry = find_entry(step.entry);
@@ -72,7 +64,7 @@ MountBatch::Applied MountBatch::remove(const Step& step) {
   TrashPeriod kept = is_directory ? TrashPeriod() : trash_period(step, *entry);
   // An undelete creates missing directories, so the trash keeps only those that would come back differently.
   if (is_directory && update_.tables.level >= kLevelOfDeletionRules) {
-    if (has_own_rules(update_, entry->inode)) {
+    if (has_own_rules(update_.state, entry->inode)) {
       kept = update_.trash_period_of(entry->inode, update_.trash_period(entry->directory, op_.keep), op_.keep);
     } else if (!has_inherited_access(names_, entry->inode)) {
       kept = trash_period(step, *entry);
