@@ -317,9 +317,9 @@ bool File::has_grown() const {
   return appends_.unsynced() || std::max(dirty_.end(), chunks_.sent_end()) > view_.record().size;
 }
 
-Task<bool> File::store_in_pack(bool closing, std::optional<std::uint64_t> new_size) {
+Task<bool> File::store_in_pack(bool closing, std::optional<PackedWrites::Resize> resize) {
   closing = closing && !claim_.is_held();  // otherwise announce_complete() follows, which ends the claim too
-  const std::optional<std::int64_t> stored_ns = co_await packed_.store(closing, new_size);
+  const std::optional<std::int64_t> stored_ns = co_await packed_.store(closing, resize);
   if (stored_ns && closing) claim_.note_completing();  // of a writer that has come meanwhile
   if (stored_ns) note_reported(*stored_ns, closing);
   if (stored_ns && !closing) flush_within(kFlushTime);
@@ -384,7 +384,8 @@ Task<> File::truncate(std::uint64_t size) {
   incomplete_ = true;
   node_.pages.reset();
   view_.forget_size();
-  if (record.pack.value != 0 && co_await store_in_pack(false, size)) co_return;
+  const PackedWrites::Resize resize{size};
+  if (record.pack.value != 0 && co_await store_in_pack(false, resize)) co_return;
   // The announcement of an earlier close must not complete the truncated file.
   co_await services_.session.barrier();
   // Emptying a file other than a log makes it incomplete in the same step.
@@ -398,19 +399,32 @@ Task<> File::truncate(std::uint64_t size) {
   if (size == 0) packed_.note_emptied();
 }
 
-// Only a step is sure not to cut what another mount has just written. Packs and logs need more than a new size.
+// Only a step is sure not to cut what another client has just written.
 Task<> File::grow(std::uint64_t size) {
   co_await save(Commit::all);
   co_await view_.refresh();
   const InodeRecord& record = view_.record();
-  if (size <= record.size) co_return;
-  if (record.appends || record.pack.value != 0) co_return co_await truncate(size);
-  MountStep step = AttributeChange().step(view_.inode());
-  step.flags = MountStep::kWritten | MountStep::kUnfinished;
-  step.offset = bus::SetSize::kNowhere;
-  step.size = size;
-  (void)co_await services_.session.submit(std::move(step));
+  if (record.appends && size > view_.size()) co_await view_.measure_now();
+  if (size <= (record.appends ? view_.size() : record.size)) co_return;
+  // Before the upgrade is finalized, the master pads a log only after a truncation.
+  if (record.appends && !view_.takes_punches()) co_return co_await truncate(size);
+  node_.pages.reset();
+  const PackedWrites::Resize resize{size, true};
+  const bool is_stored = record.pack.value != 0 && co_await store_in_pack(false, resize);
+  if (!is_stored) {
+    MountStep step = AttributeChange().step(view_.inode());
+    step.flags = MountStep::kWritten | MountStep::kUnfinished;
+    step.offset = bus::SetSize::kNowhere;
+    step.size = view_.map().stored_size(size);
+    (void)co_await services_.session.submit(std::move(step));
+  }
   incomplete_ = true;
+  if (!record.appends) co_return;
+  // This pads the log to its new size. Appenders that know its last chunk would continue at the old end.
+  const bus::LocateForAppend ask{view_.inode()};
+  const auto padded = co_await change_at_master(ask, "extend " + view_.info().path).outcome();
+  if (!padded) co_await fail(as_stale(padded.error()));
+  co_await view_.refresh();
 }
 
 Task<bool> File::punch_chunks(std::uint64_t offset, std::uint64_t size) {

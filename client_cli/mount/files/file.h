@@ -113,8 +113,8 @@ class File {
   using Send = ChunkWrites::Send;
   Task<> send_dirty(Send what);
   void note_unreported(ChunkWrites::Synced synced);
-  // Returns false if the file needs chunks of its own. `new_size` truncates or extends it.
-  Task<bool> store_in_pack(bool closing, std::optional<std::uint64_t> new_size = {});
+  // Returns false if the file needs chunks of its own. `resize` truncates or extends it.
+  Task<bool> store_in_pack(bool closing, std::optional<PackedWrites::Resize> resize = {});
   Task<> report(bool closing);
   Task<> truncate(std::uint64_t size);
   Task<> grow(std::uint64_t size);

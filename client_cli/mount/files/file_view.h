@@ -53,6 +53,11 @@ class FileView {
   // the file may have such bytes and the previous answer is older than a second.
   bool may_grow_unseen() const { return record().chunks > 0 && record().pack.value == 0 && !record().read_only; }
   Task<> measure();
+  // The same without relying on the previous answer.
+  Task<> measure_now() {
+    measure_due_ = {};
+    return measure();
+  }
   Duration measured_for() const { return std::max(measure_due_ - services_.connection.now(), Duration::zero()); }
   // The file may have been truncated.
   void forget_size();

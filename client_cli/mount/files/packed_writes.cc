@@ -23,12 +23,13 @@ bool PackedWrites::fits(std::uint64_t size) const {
 }
 
 // The dirty ranges stay until the master has the new content, so that they can be applied to another base.
-Task<std::optional<std::int64_t>> PackedWrites::store(bool closing, std::optional<std::uint64_t> new_size) {
+Task<std::optional<std::int64_t>> PackedWrites::store(bool closing, std::optional<Resize> resize) {
+  const std::optional<std::uint64_t> new_size = resize.transform([](Resize one) { return one.size; });
   for (int attempt = 0; attempt < kStoreAttemptsMax; ++attempt) {
     co_await view_.update();
     co_await check_epoch();
     const InodeRecord base = view_.record();
-    if (!fits(new_size.value_or(size()))) break;
+    if (!fits(new_size.value_or(size())) || (resize && resize->only_extends && base.size >= resize->size)) break;
     const std::optional<DirtyRanges::Range> first = dirty_.next(0);
     const bool overwritten = !new_size && first && first->offset == 0 && first->size >= base.size;
     std::string content;

@@ -14,10 +14,15 @@ class PackedWrites {
   PackedWrites(Services& services, Node& node, FileView& view, DirtyRanges& dirty, const AttributeChange& pending)
       : services_(services), node_(node), view_(view), dirty_(dirty), pending_(pending) {}
 
+  struct Resize {
+    std::uint64_t size = 0;
+    bool only_extends = false;  // nothing is stored if the file is at least that long
+  };
+
   bool fits(std::uint64_t size) const;
   // Stores the file with its dirty ranges, or with a new size instead. Returns the time of the step, or nothing if the
   // file needs chunks of its own.
-  Task<std::optional<std::int64_t>> store(bool closing, std::optional<std::uint64_t> new_size);
+  Task<std::optional<std::int64_t>> store(bool closing, std::optional<Resize> resize);
   // Fails once if a restore may have undone the last store. Later writes would leave zeros in its place.
   Result<> check_epoch();
 

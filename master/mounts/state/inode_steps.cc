@@ -26,6 +26,9 @@ MountBatch::Applied MountBatch::set(const Step& step) {
     if (Result<> room = reserves ? check_growth(names_, step.inode, before, step.size) : Result<>(); !room)
       return fail(std::move(room));
     touch(step.inode);
+    if (reserves && step.size > before && names_.inode(step.inode)->appends &&
+        update_.tables.level >= kLevelOfRangeCalls)
+      names_.inodes().change(step.inode)->unpadded = true;
     update_.resize_written(step.inode, std::max(before, step.size), step.offset < before);
   }
   // An announcement alone must not change the ctime: programs take that for a change of the file.

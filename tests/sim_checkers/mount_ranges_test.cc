@@ -1,0 +1,76 @@
+// fallocate() on a mount, while other clients write to the same file.
+#include "tests/sim_checkers/mount_fixture.h"
+
+namespace gfs::sim::mounts {
+namespace {
+
+struct MountRanges : MountFixture {
+  void open_log() {
+    log = world.run(scene.client().open_appender(in_cluster("log")), 60s).value();
+    append("first");
+    ASSERT_TRUE(world.run(log->sync(), 60s));
+    file = world.run(calls().open("log", Access::write), 60s).value();
+  }
+  std::uint64_t append(std::string record) { return world.run(log->append(Bytes::of(std::move(record))), 60s)->offset; }
+  std::string content_of(std::string name) {
+    world.run_for(3s);
+    return world.run(calls().read_file(std::move(name)), 60s).value();
+  }
+  Task<> after(Duration delay, Task<> work) {
+    co_await world.sleep(delay);
+    co_await std::move(work);
+  }
+  void run_together(Task<> first, Duration delay, Task<> second) {
+    std::vector<Task<>> both;
+    both.push_back(std::move(first));
+    both.push_back(after(delay, std::move(second)));
+    const std::vector<Result<>> results = world.run(all_of(std::move(both)), 60s).value();
+    for (const Result<>& result : results) EXPECT_TRUE(result) << result.error().text();
+  }
+
+  std::shared_ptr<client::Appender> log;
+};
+
+TEST_F(MountRanges, AllocatingKeepsTheUnsyncedRecordsOfALog) {
+  open_log();
+  const std::string record(10'000, 'r');
+  append(record);
+  ASSERT_TRUE(world.run(file->allocate(4096), 60s));
+  EXPECT_TRUE(content_of("log").ends_with(record));
+}
+
+TEST_F(MountRanges, AllocatingKeepsAConcurrentRecord) {
+  open_log();
+  const auto add = [this](std::string record) -> Task<> { (void)co_await log->append(Bytes::of(std::move(record))); };
+  for (char round = 0; round < 20; ++round) {
+    const std::string record(100, static_cast<char>('a' + round));
+    run_together(file->allocate(content_of("log").size() + 1), round * 500us, add(record));
+    ASSERT_TRUE(world.run(log->sync(), 60s));
+    ASSERT_TRUE(content_of("log").contains(record)) << int{round};
+  }
+}
+
+TEST_F(MountRanges, AnAppendFollowsTheAllocatedRange) {
+  open_log();
+  ASSERT_TRUE(world.run(file->allocate(4096), 60s));
+  EXPECT_EQ(append("second"), 4096u);
+}
+
+TEST_F(MountRanges, AllocatingKeepsAConcurrentWriteToAPackedFile) {
+  MountProcess other(scene, 1, 2);
+  for (int round = 0; round < 10; ++round) {
+    const std::string name = std::to_string(round);
+    file = world.run(calls().open(name, Access::create_new), 60s).value();
+    ASSERT_TRUE(world.run(file->write(0, "x"), 60s));
+    ASSERT_TRUE(world.run(file->sync(), 60s));
+    const OpenFile writer = world.run(other.calls.open(name, Access::write), 60s).value();
+    ASSERT_TRUE(world.run(writer->write(8000, "data"), 60s));
+    run_together(writer->sync(), round * 1ms, file->allocate(4096));
+    EXPECT_TRUE(content_of(name).ends_with("data")) << round;
+    ASSERT_TRUE(world.run(writer->close(), 60s));
+  }
+  ASSERT_TRUE(world.run(other.unmount(), 120s));
+}
+
+}  // namespace
+}  // namespace gfs::sim::mounts
