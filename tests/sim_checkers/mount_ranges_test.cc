@@ -56,6 +56,21 @@ TEST_F(MountRanges, AnAppendFollowsTheAllocatedRange) {
   EXPECT_EQ(append("second"), 4096u);
 }
 
+TEST_F(MountRanges, APunchReachesTheLatestRecords) {
+  open_log();
+  ASSERT_TRUE(world.run(file->punch(5000, 1, false), 60s));  // the mount has just asked for the log's length
+  append(std::string(1000, 'r'));
+  ASSERT_TRUE(world.run(file->punch(0, 5000, false), 60s));
+  EXPECT_FALSE(content_of("log").contains('r'));
+}
+
+TEST_F(MountRanges, APunchBeyondTheEndCommitsNothing) {
+  file = world.run(calls().open("image", Access::create_new), 60s).value();
+  ASSERT_TRUE(world.run(file->write(0, "data"), 60s));
+  ASSERT_TRUE(world.run(file->punch(4, 4096, false), 60s));
+  EXPECT_EQ(world.run(scene.client().stat(in_cluster("image")), 60s)->size, 0u);
+}
+
 TEST_F(MountRanges, AllocatingKeepsAConcurrentWriteToAPackedFile) {
   MountProcess other(scene, 1, 2);
   for (int round = 0; round < 10; ++round) {

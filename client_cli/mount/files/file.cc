@@ -428,10 +428,13 @@ Task<> File::grow(std::uint64_t size) {
 }
 
 Task<bool> File::punch_chunks(std::uint64_t offset, std::uint64_t size) {
-  co_await save_data();
   co_await view_.check_punches();
+  if (offset + size > view_.size()) co_await view_.measure_now();
+  // This needs no sync. `cp --sparse=always` punches each hole before it writes behind it.
+  if (offset >= this->size()) co_return true;
+  co_await save_data();
+  co_await view_.update();
   if (view_.record().pack.value != 0) co_return false;
-  if (offset + size > view_.size()) co_await view_.measure();
   if (offset >= view_.size()) co_return true;
   co_await claim_.cover(0);
   co_await wait_for_lease();
