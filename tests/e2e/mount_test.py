@@ -441,6 +441,8 @@ class Limits(MountTest):
         self.assert_fails(errno.ENOSPC, os.posix_fallocate, file, 0, too_much)
         cluster.cli("setpolicy", self.remote, "--quota-bytes", "1MiB")
         self.assert_fails(errno.ENOSPC, os.posix_fallocate, file, 0, 2 * MIB)
+        zeroing = subprocess.run(["fallocate", "--zero-range", "-l", "2MiB", self.a / "f"], capture_output=True)
+        self.assertIn(os.strerror(errno.ENOSPC).encode(), zeroing.stderr)
         self.assertEqual(os.fstat(file).st_size, 0)
         os.unlink(self.a / "f")
         os.posix_fallocate(file, 0, 1000)

@@ -269,12 +269,17 @@ Task<> allocate_if_it_fits(Volume* volume, HandleId handle, std::uint64_t offset
   co_await volume->allocate(handle, offset + length);
 }
 
+Task<> zero_if_it_fits(Volume* volume, HandleId handle, std::uint64_t offset, std::uint64_t length, ThreadId thread) {
+  co_await volume->check_room(handle, offset, length);
+  co_await volume->zero(handle, offset, length, thread);
+}
+
 void on_fallocate(fuse_req_t req, fuse_ino_t node, int mode, off_t offset, off_t length, fuse_file_info* file) {
   Volume& volume = volume_of(req);
   if (mode == 0) {
     answer({req, "fallocate", node, Call::data}, allocate_if_it_fits(&volume, file->fh, offset, length));
   } else if (mode == FALLOC_FL_ZERO_RANGE) {
-    answer({req, "fallocate", node, Call::range}, volume.zero(file->fh, offset, length, thread_of(req)));
+    answer({req, "fallocate", node, Call::range}, zero_if_it_fits(&volume, file->fh, offset, length, thread_of(req)));
   } else if (mode == (FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE) ||
              mode == (FALLOC_FL_KEEP_SIZE | FALLOC_FL_ZERO_RANGE)) {
     answer({req, "fallocate", node, Call::range}, volume.punch(file->fh, offset, length, thread_of(req)));
