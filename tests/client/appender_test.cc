@@ -34,6 +34,14 @@ class Appending : public Cluster {
   }
 };
 
+TEST_F(Appending, CopiesOfALateRecordDoNotFillASlowLink) {
+  master.members.resize(1);
+  push_through_proxy(200);
+  auto log = appender();
+  const std::string record = some_bytes(kFragmentMax + 1000);
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(run(log->append(Bytes::of(record)))) << i;
+}
+
 TEST_F(Appending, RecordsThatWaitTogetherShareABatch) {
   auto log = appender();
   std::vector<Result<Appended>> done = append_all(*log, {"one", "two", "three"});

@@ -151,6 +151,10 @@ class ChunkServer : public Node {
   }
 
   void pushed(bus::PushFragment fragment) {
+    if (!push_delay) return stage(std::move(fragment));
+    world_.after(push_delay(fragment), [this, fragment] { stage(fragment); });
+  }
+  void stage(bus::PushFragment fragment) {
     staged[fragment.id] = fragment.payload;
     staged_for[fragment.id] = fragment.handle;
     parts[fragment.id][fragment.part] = fragment.payload;
@@ -164,6 +168,11 @@ class ChunkServer : public Node {
     fragment.chain.erase(fragment.chain.begin());
     EXPECT_TRUE(endpoint->push(next, std::move(fragment)));
   }
+  Task<> wait_for_delayed_push(RequestId request, std::uint64_t size = 1) {
+    const auto has_arrived = [&] { return parts[request].size() * kFragmentMax >= size; };
+    for (const Instant end = world_.now() + 1s; push_delay && !has_arrived() && world_.now() < end;)
+      co_await world_.sleep(10ms);
+  }
   Task<bus::WriteChunk::Reply> write(bus::WriteChunk ask, bus::Caller caller) {
     requests.push_back(caller.request);
     floors.push_back(ask.floor);
@@ -171,6 +180,7 @@ class ChunkServer : public Node {
     if (delayed.contains(caller.request.sequence)) co_await fail(Code::overloaded, "delayed by the test");
     if (applied.contains(caller.request)) co_return bus::WriteChunk::Reply{{1}, chunks[ask.handle].size()};
     co_await world_.sleep(10ms);
+    co_await wait_for_delayed_push(caller.request);
     if (states->frozen.contains(ask.handle)) co_await fail(Code::not_primary, "chunk {} is frozen", ask.handle);
     if (ask.version != states->version_of(ask.handle)) co_await fail(Code::stale_version, "{} is gone", ask.version);
     const bool is_attached = takes_payload && !ask.payload.empty();
@@ -196,6 +206,7 @@ class ChunkServer : public Node {
     appends.push_back({caller.request, ask});
     Fault fault = co_await before("append");
     co_await world_.sleep(append_time);
+    if (ask.payload.empty()) co_await wait_for_delayed_push(caller.request, ask.sizes.front());
     if (states->gone.contains(ask.handle)) co_await fail(Code::not_found, "chunk {} is not held here", ask.handle);
     if (states->frozen.contains(ask.handle)) co_await fail(Code::not_primary, "chunk {} is frozen", ask.handle);
     if (ask.version != states->version_of(ask.handle)) co_await fail(Code::stale_version, "{} is gone", ask.version);
@@ -294,7 +305,8 @@ class ChunkServer : public Node {
   std::vector<ChunkServer*>* members = nullptr;
   AppendStates* states = nullptr;
   int drops_pushes = 0;
-  std::set<std::uint64_t> delayed;  // sequences of writes that are refused as overloaded
+  std::function<Duration(const bus::PushFragment&)> push_delay;  // which the sender's connection does not show
+  std::set<std::uint64_t> delayed;                               // sequences of writes that are refused as overloaded
   Duration append_time = 1ms;
   std::map<RequestId, std::map<std::uint32_t, Bytes>> parts;
   std::vector<std::pair<RequestId, bus::AppendChunk>> appends;  // in order of arrival
@@ -565,6 +577,18 @@ class Cluster : public testing::Test {
     network.clear_faults();
     for (ChunkServer& server : servers) server.up();
   }
+  // The client's pushes pass a proxy, which acknowledges them immediately and forwards them at this rate.
+  void push_through_proxy(std::uint64_t bytes_per_ms) {
+    for (ChunkServer& server : servers) {
+      server.push_delay = [this, bytes_per_ms](const bus::PushFragment& fragment) -> Duration {
+        if (fragment.chain.size() + 1 < master.members.size()) return {};  // another server has forwarded it
+        proxied_bytes += fragment.payload.size();
+        const std::chrono::milliseconds time(fragment.payload.size() / bytes_per_ms);
+        proxy_idle_at = std::max(proxy_idle_at, world.now()) + time;
+        return proxy_idle_at - world.now();
+      };
+    }
+  }
   std::string some_bytes(std::size_t size) {
     std::string text(size, '\0');
     for (char& c : text) c = static_cast<char>(random.next());
@@ -581,6 +605,8 @@ class Cluster : public testing::Test {
                             {world, random, network, "cs3", cluster}};
   bus::SimBus seat{network, world, "client"};
   Settings settings;
+  std::uint64_t proxied_bytes = 0;
+  Instant proxy_idle_at;
   std::unique_ptr<Filesystem> fs_;
 };
 

@@ -166,6 +166,24 @@ TEST_F(Writing, P19_APrimaryThatGetsNoBytesIsReplaced) {
   EXPECT_EQ(servers[1].calls["write"], 1);
 }
 
+// The bytes look lost while they wait in the proxy, and each copy of them delays the later pieces.
+struct WritingThroughAProxy : Cluster, testing::WithParamInterface<std::size_t> {};
+
+TEST_P(WritingThroughAProxy, CopiesOfLateBytesDoNotFillASlowLink) {
+  master.members.resize(GetParam());
+  push_through_proxy(80);
+  const std::string content = some_bytes(2 << 20);
+  const std::shared_ptr<File> file = run(fs().begin_file("/f", 3)).value();
+  const Result<> written = run(file->append(Bytes::of(content)));
+  ASSERT_TRUE(written) << written.error().text();
+  const Result<> synced = run(file->sync());
+  ASSERT_TRUE(synced) << synced.error().text();
+  EXPECT_TRUE(servers[0].chunks[{100}] == content);
+  EXPECT_LT(proxied_bytes, 2 * content.size());
+}
+
+INSTANTIATE_TEST_SUITE_P(Replicas, WritingThroughAProxy, testing::Values(1, 3));
+
 // For the file, a copy replaces a chunk that is shared with a snapshot: another chunk, with a lower version.
 TEST_F(Writing, ContinuesInTheCopyOfASharedChunk) {
   master.version = {7};

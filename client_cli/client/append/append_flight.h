@@ -6,6 +6,7 @@
 
 #include "base/runtime/wait_list.h"
 #include "client_cli/client/append/appender.h"
+#include "client_cli/client/io/push.h"
 
 namespace gfs::client {
 
@@ -29,7 +30,8 @@ struct FileAppender::Flight {
   std::optional<bus::Member> pushed_to;  // the first hop of the latest push
   bool along = false;                    // the request carries the bytes: they are few, or pushing them failed
   ChunkVersion staged;                   // its members have got the bytes, which need not be pushed again
-  Instant sent;                          // when the bytes were last sent
+  Instant sent;                          // when the bytes were sent, or when their series of pushes began
+  PushSeries pushes;
   std::optional<Pace::Leg> leg;
   std::optional<std::uint64_t> offset;  // in the file, of a conditional append
   WaitList<> landed;                    // the batch has an outcome

@@ -44,11 +44,12 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
       co_await recover(flight, reserved.error(), primary->server);
       continue;
     }
-    if (!is_staged) flight->sent = context_.executor.now();
+    if (!is_staged && !flight->pushes.has_begun()) flight->sent = context_.executor.now();
     if (flight->along || (batch.bytes.size() <= kFragmentMax &&
                           context_.blocked_ports.contains_all(flight->at->layout.members, context_.executor.now()))) {
       question.crcs = batch.crcs;
       question.payload = batch.bytes;
+      flight->pushes = {};
     } else if (!is_staged && !reserved->full) {
       Result<> pushed = co_await push_parts(flight).outcome();
       if (!pushed) {
@@ -56,6 +57,7 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
         co_await recover(flight, std::move(not_pushed), flight->unreachable);
         continue;
       }
+      flight->pushes.note_push(context_, batch.bytes.size(), flight->at->layout.members.size());
     }
     const Flight* earlier = before(*flight);
     question.previous = flight->previous = earlier == nullptr ? 0 : earlier->id.sequence;
@@ -63,6 +65,7 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
     question.asked_ms = *flight->asked_ms;
     const Instant asked = context_.executor.now();
     Result<bus::AppendChunk::Reply> reply = co_await ask(flight, *primary, std::move(question)).outcome();
+    flight->pushes.note_reply(context_, reply ? Code::ok : reply.error().code);
     if (reply) {
       const std::uint64_t size = reply->other_size != 0 ? reply->other_size : batch.bytes.size();
       if (size > context_.master.chunk_size() || reply->offset > context_.master.chunk_size() - size) {
@@ -76,8 +79,8 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
     }
     const Code code = reply.error().code;
     flight->batch.deadline = context_.extended(batch.deadline, asked, bus::AppendChunk::kind);
-    const bool late =
-        code == Code::missing_data && co_await is_on_its_way(&context_, flight->id, asked, &flight->batch.deadline);
+    const bool late = code == Code::missing_data &&
+                      co_await is_on_its_way(&context_, flight->id, asked, flight->pushes, &flight->batch.deadline);
     if (late || (keeps_pushed_bytes(code) && !reserved->full)) flight->staged = version_of(flight->at->layout);
     if (late) continue;
     flight->attempts.failed_with_effect(server_text(*primary), reply.error());

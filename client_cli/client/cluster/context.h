@@ -100,6 +100,10 @@ struct Context {
   std::map<InodeId, bus::LockHolder> lock_holders;  // the files that a mount writes to under a lock
   SharedWindows windows{.spare = 2 * settings.window};
   Instant reserves_again{};  // after a server has turned out not to know ReservePush
+  struct {
+    Duration took{};
+    Instant valid_until{};
+  } late_push;  // the last request whose pushed bytes were late (PushSeries)
   bus::PushTracker pushes{executor, endpoint.bus()};
   BlockedPorts blocked_ports{endpoint.bus()};
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;

@@ -83,6 +83,7 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
   operation.keeps_description = hint == SyncHint::before_naming;
   ChunkVersion staged;  // whose members have got the bytes
   Instant sent;
+  PushSeries pushes;
   while (true) {
     bus::Member primary = co_await next_primary(operation);
     std::vector<bus::Member> chain = context_.members_for(at.inode, operation.layout);
@@ -101,15 +102,16 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
         continue;
       }
     }
-    if (!is_staged) sent = context_.executor.now();
+    if (carries) pushes = {};
+    if (!is_staged && !pushes.has_begun()) sent = context_.executor.now();
     Result<> pushed = carries || is_staged ? Result<>() : push(context_, chain, fragment);
     if (!pushed) {
       operation.attempts.failed(server_text(chain.front()), pushed.error());
       ++operation.first_hop;
-      Error not_pushed = std::move(pushed).error();
-      co_await recover(operation, std::move(not_pushed), chain.front().server);
+      co_await recover(operation, pushed.error(), chain.front().server);
       continue;
     }
+    if (!carries && !is_staged) pushes.note_push(context_, content.size(), chain.size());
     Result<bus::WriteChunk::Reply> written;
     for (bool again = true; again;) {
       const std::uint64_t floor = MUTANT("floor_never_raised") ? 0 : wanted.floor();
@@ -127,10 +129,11 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
       wanted.sent();
       const Instant asked = context_.executor.now();
       written = co_await batcher_.send(primary, std::move(order), std::move(options)).outcome();
+      pushes.note_reply(context_, written ? Code::ok : written.error().code);
       if (written) break;
       operation.deadline = batcher_.extended(operation.deadline, asked);
       again = written.error().code == Code::missing_data &&
-              co_await is_on_its_way(&context_, id, asked, &operation.deadline);
+              co_await is_on_its_way(&context_, id, asked, pushes, &operation.deadline);
     }
     if (written && written->takes_payload) taking_payloads_.insert(primary.server);
     if (written)
@@ -144,8 +147,7 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
     }
     taking_payloads_.erase(primary.server);  // its upgrade may have been rolled back
     operation.attempts.failed_with_effect(server_text(primary), written.error());
-    Error refused = std::move(written).error();
-    co_await recover(operation, std::move(refused), primary.server);
+    co_await recover(operation, written.error(), primary.server);
   }
 }
 

@@ -1,5 +1,9 @@
 #include "client_cli/client/io/push.h"
 
+#include <algorithm>
+#include <utility>
+
+#include "bus/flow/adaptive_window.h"
 #include "client_cli/client/cluster/fragments.h"
 
 namespace gfs::client {
@@ -36,11 +40,36 @@ Task<bus::ReservePush::Reply> reserve(Context* context, const bus::ChunkLayout* 
   co_return bus::ReservePush::Reply{};
 }
 
-Task<bool> is_on_its_way(Context* context, RequestId id, Instant asked, Instant* deadline) {
+void PushSeries::note_push(const Context& context, std::uint64_t size, std::size_t members) {
+  constexpr std::size_t kDoublingsMax = 4;
+  const Instant now = context.executor.now();
+  if (count_++ == 0) first_push_ = now;
+  members_ = members;
+  if (size < bus::AdaptiveWindow::kLeast) return;  // copies of a few bytes congest no link
+  Duration wait = now < context.late_push.valid_until ? 2 * context.late_push.took : Duration::zero();
+  if (count_ > members) wait = std::max<Duration>(wait, 1s * (1 << std::min(count_ - members, kDoublingsMax)));
+  next_push_ = now + std::min(wait, context.settings.deadline * 2 / 5);  // bytes that are lost get two more pushes
+}
+
+void PushSeries::note_reply(Context& context, Code code) {
+  constexpr Duration kLatePushValid = 30s;
+  if (code == Code::missing_data) {
+    was_missing_ = true;
+    return;
+  }
+  const PushSeries ended = std::exchange(*this, {});
+  // If another first hop has helped, the earlier pushes were probably lost, and waiting longer would only do harm.
+  const bool was_late = ended.was_missing_ && (ended.count_ == 1 || ended.count_ > ended.members_);
+  const Instant now = context.executor.now();
+  if (code == Code::ok && was_late) context.late_push = {now - ended.first_push_, now + kLatePushValid};
+}
+
+Task<bool> is_on_its_way(Context* context, RequestId id, Instant asked, PushSeries pushes, Instant* deadline) {
   const Instant next = std::max(asked + 250ms, context->executor.now());  // a primary may answer without waiting
   const bus::PushTracker::State state = context->pushes.state(id);
   if (state == bus::PushTracker::State::moving) *deadline = context->after_progress(*deadline);
-  if (state == bus::PushTracker::State::gone || next >= *deadline) co_return false;
+  const bool seems_lost = state == bus::PushTracker::State::gone && next >= pushes.next_push();
+  if (seems_lost || next >= *deadline) co_return false;
   co_await context->executor.sleep_until(next);
   co_return true;
 }
