@@ -197,6 +197,10 @@ Task<bus::AskStop::Reply> OperationsService::ask_stop(bus::AskStop ask, bus::Cal
     if ((sound == 0 || few) && reply.some.size() < kExamples) reply.some.push_back(handle);
   };
   co_await walk(look);
+  while (!outlook_.has_counted()) {
+    outlook_.advance(now());
+    co_await endpoint_->executor().sleep(Duration::zero());
+  }
   const RepairForecast forecast = outlook_.without({ask.servers.begin(), ask.servers.end()}, now());
   reply.needed_bytes = forecast.needed;
   reply.missing_bytes = forecast.missing;

@@ -58,6 +58,7 @@ void SpaceOutlook::advance(Instant now) {
   // The pass has also found some of the files that were removed while it ran.
   const std::int64_t found = in_file_bytes(static_cast<std::int64_t>(census_.last().space.trash));
   counted_late_ = std::clamp<std::int64_t>(found - begun_.trashed, 0, deleted_bytes_ - begun_.deleted);
+  counted_at_ = now;
   publish();
 }
 

@@ -42,6 +42,8 @@ class SpaceOutlook {
   void note_applied(const std::vector<DroppedChunk>& dropped);
   // Continues the census of a large table.
   void advance(Instant now);
+  // False until a new leader has counted a large table. Until then, the forecasts know of no data.
+  bool has_counted() const { return census_.is_small() || counted_at_ != Instant::min(); }
 
   FileSpace for_files(std::uint32_t replicas, Instant now);
   // Divides the bytes of all replicas by their use.

@@ -257,6 +257,24 @@ TEST_F(Reserve, ARemovalThatDoesNotFitNeedsForce) {
   EXPECT_TRUE(put("/new", text));
 }
 
+TEST_F(Reserve, ANewLeaderCountsALargeTableBeforeItAllowsARemoval) {
+  fill(82);
+  ASSERT_TRUE(world.run(filesystem->make_directory("/photos")));
+  std::vector<client::Filesystem::SmallFile> photos;
+  for (int i = 0; i < 100; ++i) photos.push_back({"/photos" + clip(i), Bytes::of(std::string("photo")), {}});
+  ASSERT_TRUE(world.run(filesystem->store_small(std::move(photos))));
+  for (int i = 0; i < 8; ++i) {  // each copy doubles their number
+    ASSERT_TRUE(world.run(filesystem->create_snapshot("/photos", "/copy")));
+    ASSERT_TRUE(world.run(filesystem->rename("/copy", fmt::format("/photos/copy{}", i))));
+  }
+  const bus::AskStop ask{{last_machine().server.value_or(bus::ServerInfo()).server}};
+  const int old_leader = cluster->leader();
+  cluster->kill_master(old_leader);
+  ASSERT_TRUE(world.run_until([&] { return cluster->leader() >= 0 && cluster->leader() != old_leader; }, 30s));
+  for (int i = 0; i < 5; ++i, world.run_for(100ms))
+    EXPECT_GT(world.run(scene->ask_master(ask))->missing_bytes, 0U) << i;
+}
+
 TEST_F(Reserve, ADrainThatLacksSpaceSaysSo) {
   fill(82);
   const ServerId server = last_machine().server.value_or(bus::ServerInfo()).server;

@@ -9,6 +9,7 @@
 
 #include <functional>
 
+#include "base/runtime/executor.h"
 #include "bus/machines.h"
 #include "client_cli/client/operations/invitations.h"
 
