@@ -113,7 +113,9 @@ Task<> Images::copy(MountProcess& process, Descriptor& file, Image& image, Image
     process.note(fmt::format("truncate to {}", to));
     image.content.resize(to);
     image.earlier.push_back(image.content);
+    image.is_being_truncated = true;
     co_await file.truncate(to);
+    image.is_being_truncated = false;
   }
   const std::string bytes = source.content.substr(from, size);
   process.note(fmt::format("copy {} at {} of {} to {}", bytes.size(), from, source.path, to));
@@ -141,7 +143,8 @@ Task<> Images::recover(MountProcess& process) {
     co_await process.calls.idle();
     Result<std::string> found = co_await process.calls.read_file(image.path).outcome();
     // The leader may complete a truncation that the crash has interrupted, in the middle of that read.
-    if (!found && errno_of(found.error()) == ESTALE) found = co_await process.calls.read_file(image.path).outcome();
+    if (!found && errno_of(found.error()) == ESTALE && image.is_being_truncated)
+      found = co_await process.calls.read_file(image.path).outcome();
     if (!found && errno_of(found.error()) == ENOENT && image.earlier.front().empty()) found = "";
     const std::string content = co_await std::move(found);
     for (std::size_t at = 0; at < std::max(content.size(), image.earlier.front().size()); ++at) {

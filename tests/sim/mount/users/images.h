@@ -28,6 +28,7 @@ class Images {
     std::string content;
     std::vector<std::string> earlier;             // the contents since the last sync; empty: it is closed
     std::shared_ptr<client::OpenFile> kept_open;  // by the ordinary client
+    bool is_being_truncated = false;              // the call has not succeeded
   };
 
   Task<> change(MountProcess& process, Descriptor& file, Image& image);
