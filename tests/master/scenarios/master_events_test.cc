@@ -2,6 +2,7 @@
 // when events are no longer kept.
 #include "base/encoding/packing.h"
 #include "bus/codec/codec.h"
+#include "bus/messages/client/mount.h"
 #include "bus/messages/events.h"
 #include "tests/master/master_fixture.h"
 
@@ -241,6 +242,29 @@ TEST_F(MasterEventsTest, ListenersGetNoticesAndTheEndOfTheLog) {
   ASSERT_TRUE(call(bus::Rename{"/b", "/a2"}));
   ASSERT_TRUE(wait([&] { return heard.size() == 2 && head >= 3; }));
   EXPECT_THAT(heard, ElementsAre("/a file.created", "/a2 file.renamed"));
+}
+
+// Otherwise a listener could learn of a file that a mount still reports as missing.
+TEST_F(MasterEventsTest, NoticesWaitForASubtreeLease) {
+  kill_master();
+  settings.listen.events = "sim://master.events";
+  ASSERT_TRUE(start_master());
+  add_servers(1);  // which raises the log level
+  world.platter.set_faults({.latency_min = 1us, .latency_max = 1us, .sync_fixed = 10us});
+  world.network.set_faults({.delay_min = 50us, .delay_max = 51us, .slow = 0});
+  std::vector<Instant> heard;
+  const auto hear = [&](const bus::Address&, const std::string&, bus::Notice) { heard.push_back(world.clock.now()); };
+  ASSERT_TRUE(client->subscribe<bus::Notice>("sim://master.events", "/a", hear));
+  world.clock.run_for(6s);
+  const Instant asked = world.clock.now();
+  ASSERT_FALSE(call(bus::MountLook{.path = "/", .lease = {.mount = 1}})->lease.subtrees.empty());
+  make_file("/a");
+  ASSERT_TRUE(wait([&] { return !heard.empty(); }));
+  EXPECT_GE(heard.front() - asked, 20ms);
+  const Instant unleased = world.clock.now();
+  make_file("/a2");
+  ASSERT_TRUE(wait([&] { return heard.size() == 2; }));
+  EXPECT_LT(heard.back() - unleased, 10ms);
 }
 
 // Notices follow from soft state: subscribers get them, but no log has them.
