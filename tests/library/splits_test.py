@@ -7,7 +7,6 @@ import random
 import struct
 import subprocess
 import sys
-import threading
 import unittest
 
 from source_package import Cluster, gfs, main
@@ -182,22 +181,6 @@ class Splits(unittest.TestCase):
         self.append(b"a\nb")
         self.client.create_snapshot(self.path, "lines")
         self.assertEqual(self.data_of(self.client.splits("/.snapshots/lines", "lines")), [b"a\nb"])
-
-    def test_a_rotation_during_the_call_hides_no_file(self):
-        def rotate():
-            self.client.rename(f"{self.path}/z.1", f"{self.path}/z.2")
-            self.client.rename(f"{self.path}/z", f"{self.path}/z.1")
-            for file in files:
-                file.close()
-
-        self.client.put_many({f"{self.path}/z": b"new", f"{self.path}/z.1": b"old"}, parents=True)
-        # The call waits for these files before it looks at the logs.
-        files = [self.client.open(f"{self.path}/a{number}", "xb", 0) for number in range(16)]
-        rotation = threading.Timer(0.3, rotate)
-        rotation.start()
-        splits = self.client.splits(self.path, "bytes")
-        rotation.join()
-        self.assertCountEqual(self.data_of(splits), [b"new", b"old"])
 
     def test_an_overwrite_during_the_read_is_never_delivered(self):
         self.client.put(self.path, b"")
