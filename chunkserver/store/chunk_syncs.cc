@@ -80,6 +80,7 @@ Task<> ChunkSyncs::sync_names(Chunk* chunk) { co_await core_.await_syncs(core_.b
 
 Task<> ChunkSyncs::cut_tail(Chunk* chunk) {
   CHECK(chunk->activity->in_flight.empty(), "the bytes beyond a chunk's length belong to no mutation");
+  chunk->activity->tail_garbage = true;  // after a failure, the next mutation or checkpoint tries again
   const std::shared_ptr<File> file = co_await core_.files.open(chunk->handle, true);
   if (co_await file->size() > chunk->length) {
     co_await file->truncate(chunk->length);

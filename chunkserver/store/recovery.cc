@@ -13,6 +13,20 @@
 
 namespace gfs::chunkserver {
 
+namespace {
+
+// One bad data file must not keep the other chunks from being served.
+Task<> cut_tail_or_defer(ChunkSyncs& syncs, const StoreCore& core, Chunk* chunk) {
+  Result<> cut = co_await syncs.cut_tail(chunk).outcome();
+  if (cut || core.broken) co_return co_await std::move(cut);
+  log::warn("tail_not_cut", {{"chunk", chunk->handle}, {"reason", cut.error().text()}});
+  // The activity outlives recovery now, and was created before the records were applied.
+  chunk->activity->plan_serial = chunk->serial;
+  chunk->activity->plan_lsn = chunk->committed_lsn;
+}
+
+}  // namespace
+
 Task<> Recovery::run() {
   co_await journal_.list();
   co_await read_index();
@@ -283,7 +297,7 @@ Task<> Recovery::settle(ChunkHandle handle) {
   // A replica that an earlier start has put in doubt has had only promises since.
   const auto is_promise = [](const Tail& tail) { return std::holds_alternative<PromiseRecord>(tail.record); };
   const bool may_cut = file && !may_lack_records(handle) && !(chunk->suspect && std::ranges::all_of(tails, is_promise));
-  if (may_cut) co_await store_.syncs_.cut_tail(chunk);
+  if (may_cut) co_await cut_tail_or_defer(store_.syncs_, store_.core_, chunk);
   if (may_cut && !lost_fills.empty()) co_await undo_fills(chunk, std::move(lost_fills));
   // Bytes that are only in the page cache are not durable; the next sync covers them.
   if (chunk->committed_lsn > chunk->data_synced_lsn) chunk->bulk_lsn = chunk->committed_lsn;
@@ -311,7 +325,9 @@ Task<bool> Recovery::settle_intent(Chunk* chunk, Lsn lsn, IntentRecord intent, b
   } else if (puts && !co_await append_is_there(chunk, intent)) {
     co_return false;
   } else if (intent.what == MutationKind::truncate && !may_lack_records(chunk->handle)) {
-    co_await store_.writes_.cut_file(chunk, intent.length, lsn);
+    // If this fails, the bytes are a tail, which settle() deals with.
+    (void)co_await store_.writes_.cut_file(chunk, intent.length, lsn).outcome();
+    co_await store_.core_.usable();
   } else if (intent.what == MutationKind::punch && !may_lack_records(chunk->handle)) {
     // As in write_again(), a bad data file harms only its chunk.
     const Result<> punched = co_await store_.writes_.punch_file(chunk, intent.offset, intent.size, lsn).outcome();

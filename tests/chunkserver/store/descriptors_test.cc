@@ -1,17 +1,19 @@
-// A process without free file descriptors closes files and opens them again, and gives up no replica.
+// Files that cannot be opened. A process without free file descriptors closes files and opens them again, and gives up
+// no replica.
 #include "tests/chunkserver/store_fixture.h"
 
 namespace gfs::chunkserver {
 namespace {
 
-// Like the kernel: allows this many open files, then fails with overloaded (EMFILE).
-class FewDescriptors final : public Disk {
+// Like the kernel: allows this many open files, then fails with overloaded (EMFILE). One file may be immutable.
+class RefusingDisk final : public Disk {
  public:
-  FewDescriptors(Disk& disk, std::size_t max) : disk_(disk), max_(max) {}
+  RefusingDisk(Disk& disk, std::size_t max) : disk_(disk), max_(max) {}
 
   Future<std::shared_ptr<File>> open(std::string path, Mode mode) override {
     std::erase_if(open_, [](const std::weak_ptr<File>& one) { return one.expired(); });
-    if (open_.size() + opening_ < max_) {
+    const bool is_denied = path == immutable && mode != Mode::read;
+    if (!is_denied && open_.size() + opening_ < max_) {
       Promise<std::shared_ptr<File>> promise;
       Future<std::shared_ptr<File>> future = promise.future();
       ++opening_;
@@ -29,7 +31,7 @@ class FewDescriptors final : public Disk {
     ++refused;
     Promise<std::shared_ptr<File>> promise;
     Future<std::shared_ptr<File>> future = promise.future();
-    promise.set(gfs::fail(Code::overloaded, "cannot open {}: too many open files", path));
+    promise.set(gfs::fail(is_denied ? Code::read_only : Code::overloaded, "cannot open {}", path));
     return future;
   }
   Future<std::vector<Entry>> list(std::string directory) override { return disk_.list(std::move(directory)); }
@@ -51,6 +53,7 @@ class FewDescriptors final : public Disk {
   std::string boot_id() const override { return disk_.boot_id(); }
 
   int refused = 0;
+  std::string immutable;
 
  private:
   Disk& disk_;
@@ -64,7 +67,7 @@ TEST_F(StoreTest, C18_LackOfDescriptorsCostsNoReplica) {
   constexpr std::uint64_t kChunks = 200;
   open();
   life->store.reset();
-  FewDescriptors few(*life->disk, 16);
+  RefusingDisk few(*life->disk, 16);
   settings.open_files = 512;
   settings.loaded_chunks = 8;
   ChunkStore crowded(life->node, few, settings);
@@ -104,6 +107,25 @@ TEST_F(StoreTest, C18_LackOfDescriptorsCostsNoReplica) {
   EXPECT_TRUE(left.empty());
   EXPECT_EQ(damages, 0);
   EXPECT_EQ(crowded.chunks().page({}, kChunks + 1).size(), kChunks);
+}
+
+TEST_F(StoreTest, ATailThatCannotBeCutDoesNotPreventTheStart) {
+  open();
+  const std::string synced(100'000, 'x');
+  ASSERT_TRUE(adopt(kChunk, 1) && put(mutation(kChunk, 1, 1, 0, synced)) && sync());
+  world.run_for(1s);
+  life->store.reset();
+  platter->set_content(data_path(kChunk), synced + "bytes whose record was lost");
+  RefusingDisk disk(*life->disk, 1000);
+  disk.immutable = data_path(kChunk);
+  ChunkStore again(life->node, disk, settings);
+  const Result<> opened = world.run(again.open());
+  ASSERT_TRUE(opened) << opened.error().text();
+  EXPECT_TRUE(world.run(again.reads().read(kChunk, 0, synced.size())).value().bytes.view() == synced);
+  disk.immutable.clear();
+  const auto written = world.run(again.writes().write(mutation(kChunk, 1, 2, synced.size() + 10, "end")));
+  ASSERT_TRUE(written) << written.error().text();
+  EXPECT_TRUE(platter->read_now(data_path(kChunk)) == synced + std::string(10, '\0') + "end");
 }
 
 }  // namespace
