@@ -77,7 +77,8 @@ class Volume {
 
   // These three fail with ESTALE once if the name refers to another inode by now; the kernel then looks it up again.
   // create() also does so if another mount has just created the name, unless `exclusive` is set.
-  Task<Opened> open(NodeId node, bool writes, ThreadId thread);
+  // `only_appends`: the descriptor can neither read nor choose where it writes.
+  Task<Opened> open(NodeId node, bool writes, ThreadId thread, bool only_appends = false);
   Task<Created> create(NodeId directory, std::string name, NewInode inode, bool exclusive);
   Task<HandleId> open_directory(NodeId node, ThreadId thread);
   // Keeps the kernel from seeing set-ID bits on a file that was just opened, for as long as it is in use. If the kernel

@@ -163,26 +163,27 @@ Task<Status> Volume::change(NodeId node, StatusChange change, ThreadId thread) {
 }
 
 Task<bus::MountLook::Reply> Volume::Parts::look_for_open(const Node* file, std::vector<DirectoryEntry> names,
-                                                         bool writes) {
+                                                         bool writes, bool only_appends) {
   if (!writes && !files.find(file->record.inode)) {
     if (std::optional<bus::MountLook::Reply> known = leased.open(*file)) co_return *std::move(known);
   }
   bus::MountLook ask{.inode = file->record.inode, .names = std::move(names)};
   ask.wants = bus::MountLook::kGaps | bus::MountLook::kLayout;
   if (!MUTANT("mount_ignores_revision")) ask.wants |= bus::MountLook::kWriteState;
-  if (writes) ask.wants |= bus::MountLook::kOpenToWrite;
+  // The primary chooses the offsets in a log, so an appender need not wait for its size after a restore.
+  if (writes && !(only_appends && file->record.appends)) ask.wants |= bus::MountLook::kOpenToWrite;
   if (file->pages) ask.known_ctime_ns = file->pages->reported.ctime_ns;
   co_return co_await leased.look(std::move(ask));
 }
 
-Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread) {
+Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread, bool only_appends) {
   Parts& parts = *parts_;
   if (writes) co_await parts.check_writable();
   Node* found = co_await parts.node(node);
   const std::vector<DirectoryEntry> names = NodeTable::names_of(*found);
   if (names.empty()) co_await parts.check_names(node, names, 0, thread);  // this needs no answer from the master
   const ContentVersion shown = ContentVersion::of(found->record);
-  Result<bus::MountLook::Reply> reply = co_await parts.look_for_open(found, names, writes).outcome();
+  Result<bus::MountLook::Reply> reply = co_await parts.look_for_open(found, names, writes, only_appends).outcome();
   if (!reply) co_await fail(as_stale(std::move(reply).error()));
   if (!names.empty()) co_await parts.check_names(node, names, reply->moved, thread);
   if (writes && reply->record.read_only) co_await fail(Code::read_only, "snapshots are read-only");

@@ -28,7 +28,8 @@ struct Volume::Parts final : Session::Observer {
   // Asks the master about a node, and keeps the record.
   Task<bus::MountLook::Reply> look(Node* node, std::uint32_t wants);
   // Returns what an open needs to know, from the master or under a lease.
-  Task<bus::MountLook::Reply> look_for_open(const Node* file, std::vector<DirectoryEntry> names, bool writes);
+  Task<bus::MountLook::Reply> look_for_open(const Node* file, std::vector<DirectoryEntry> names, bool writes,
+                                            bool only_appends);
   Status status_of(const Node& node) const;
   // The same for a reply to the kernel.
   Status show(Node& node, ThreadId thread = 0);

@@ -1,5 +1,6 @@
 #include "master/backup/restored_sizes.h"
 
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -18,7 +19,8 @@ constexpr Duration kBetweenLengths = 1ms, kSizesAgain = 10s;
 Task<> RestoredSizes::update() {
   if (!std::exchange(collected_, true)) co_await collect();
   if (executor_.now() < next_attempt_) co_return;
-  for (std::vector<InodeId> files(pending_.begin(), pending_.end()); !files.empty();) {
+  const std::set<InodeId>& pending = restores_.grown_files();
+  for (std::vector<InodeId> files(pending.begin(), pending.end()); !files.empty();) {
     std::vector<Task<>> some;
     for (; !files.empty() && some.size() < kSizesAtOnce; files.pop_back()) some.push_back(log_size(files.back()));
     for (const Result<>& done : co_await all_of(std::move(some))) {
@@ -32,7 +34,7 @@ Task<> RestoredSizes::collect() {
   for (ChunkHandle after;;) {
     std::size_t left = kLengthsPerTurn;
     state_.chunks().walk(after, [&](ChunkHandle handle, const Chunk& chunk) {
-      if (restores_.has_grown(handle, chunk)) pending_.insert(chunk.inode);
+      if (restores_.has_grown(handle, chunk)) restores_.note_grown(chunk.inode);
       after = handle;
       return --left > 0;
     });
@@ -47,7 +49,7 @@ Task<> RestoredSizes::log_size(InodeId file) {
     const Inode* known = state_.names().inode(file);
     if (known != nullptr && op.size > known->size) co_await commit_lost_write(state_, journal_, op);
   }
-  pending_.erase(file);
+  restores_.note_size_logged(file);
 }
 
 }  // namespace gfs::master

@@ -6,8 +6,6 @@
 // Owned by confirm_epoch(); lives on its loop.
 #pragma once
 
-#include <set>
-
 #include "master/journal/journal.h"
 #include "master/layout/file_syncer.h"
 #include "master/layout/planning/restore_planner.h"
@@ -16,14 +14,14 @@ namespace gfs::master {
 
 class RestoredSizes {
  public:
-  RestoredSizes(const MasterState& state, Journal& journal, const RestorePlanner& restores, FileSyncer& syncer,
+  RestoredSizes(const MasterState& state, Journal& journal, RestorePlanner& restores, FileSyncer& syncer,
                 Executor& executor)
       : state_(state), journal_(journal), restores_(restores), syncer_(syncer), executor_(executor) {}
 
   // The first call finds the files, and must follow the ReplicaSearch. Later calls occasionally retry those that could
   // not be synced.
   Task<> update();
-  bool has_pending() const { return !pending_.empty(); }
+  bool has_pending() const { return !restores_.grown_files().empty(); }
 
  private:
   Task<> collect();
@@ -31,12 +29,11 @@ class RestoredSizes {
 
   const MasterState& state_;
   Journal& journal_;
-  const RestorePlanner& restores_;
+  RestorePlanner& restores_;
   FileSyncer& syncer_;
   Executor& executor_;
   bool collected_ = false;
   Instant next_attempt_{};
-  std::set<InodeId> pending_;
 };
 
 }  // namespace gfs::master

@@ -129,6 +129,11 @@ class SplitPlanner {
     bus::MountLook ask{.inode = inode, .path = inode.value == 0 ? path : "", .wants = bus::MountLook::kGaps};
     co_await version.open(std::move(ask), VersionReader::Use::attributes);
     const bus::MountLook::Reply& found = version.found();
+    // Like a writer, the plan relies on the logged size, which a restored master has to correct first.
+    if (!found.record.appends && bus::epoch_of(found.stamp) > 1) {
+      bus::MountLook again{.inode = found.record.inode, .wants = bus::MountLook::kGaps | bus::MountLook::kOpenToWrite};
+      co_await version.open(std::move(again), VersionReader::Use::attributes);
+    }
     if (found.record.links == 0) co_await fail(Code::not_found, "{} was removed", path);
     if (found.record.type != FileType::file || found.record.special != bus::SpecialFile::none)
       co_await fail(Code::conflict, "{} was replaced while it was being divided into splits", path);

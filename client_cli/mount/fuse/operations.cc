@@ -209,9 +209,10 @@ void reply_opened(fuse_req_t req, const fuse_file_info& file) {
 
 void on_open(fuse_req_t req, fuse_ino_t node, fuse_file_info* file) {
   constexpr int kForExecution = 040;  // the kernel's __FMODE_EXEC, which no program can set
+  const bool only_appends = (file->flags & (O_ACCMODE | O_APPEND)) == (O_WRONLY | O_APPEND);
   Task<Opened> opening = (file->flags & kForExecution) != 0
                              ? target_of(req).privileges.open_program(node, thread_of(req))
-                             : volume_of(req).open(node, opens_for_writing(file->flags), thread_of(req));
+                             : volume_of(req).open(node, opens_for_writing(file->flags), thread_of(req), only_appends);
   answer({req, "open", node}, std::move(opening), [flags = file->flags](fuse_req_t done, const Opened& opened) {
     reply_opened(done, file_of(done, opened, flags));
   });

@@ -37,8 +37,7 @@ Result<> RestorePlanner::check_description(InodeId file) const {
 }
 
 Result<> RestorePlanner::check_size(InodeId file, Instant now) const {
-  if (!state_.restored().is_unsettled() || !state_.check_file(file)) return {};
-  if (state_.names().inode(file)->appends) return {};  // the primary chooses the offsets
+  if (!(state_.restored().is_unsettled() || grown_files_.contains(file)) || !state_.check_file(file)) return {};
   const std::uint32_t chunks = state_.chunks().end(file);
   if (chunks == 0 || (chunks == 1 && state_.chunks().part(file))) return {};
   const ChunkHandle handle = state_.chunks().at(file, chunks - 1);

@@ -25,6 +25,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "master/servers/server_table.h"
@@ -82,6 +83,10 @@ class RestorePlanner {
   // the mtime stays: a mirror's later copy must still count as newer.
   SetSizeOp growth_op(InodeId file, std::uint64_t size) const;
   void note_sizes_updated() { sizes_updated_ = true; }
+  // The files that have grown since the backup, and whose sizes are not logged yet. The restore settles without them.
+  const std::set<InodeId>& grown_files() const { return grown_files_; }
+  void note_grown(InodeId file) { grown_files_.insert(file); }
+  void note_size_logged(InodeId file) { grown_files_.erase(file); }
   // The op that settles an old chunk; not for Finding::What::wait.
   RestoreChunkOp settle(ChunkHandle handle, const Chunk& chunk, const Finding& finding, Instant now) const;
 
@@ -93,6 +98,7 @@ class RestorePlanner {
   Instant started_{};
   bool searched_ = false;
   bool sizes_updated_ = false;
+  std::set<InodeId> grown_files_;
 };
 
 }  // namespace gfs::master

@@ -334,6 +334,25 @@ class RestoredPrograms(RestoreTest):
                 self.assertGreaterEqual(database.execute("select count(*) from items").fetchone()[0], rows, name)
 
     @unittest.skipIf(mounts.why_not(), "needs FUSE")
+    def test_the_first_programs_find_the_ends_of_grown_files(self):
+        def grow():
+            self.cluster.cli("append", "/plain", "-", stdin=b"x" * 300_000)
+            with open(f"{mount.path}/log", "ab") as log:
+                log.write(b"line\n")
+
+        self.cluster.cli("put", "-", "/plain", stdin=b"x" * 300_000)
+        with mounts.Mount(self.cluster) as mount:
+            grow()
+            self.back_up()
+            grow()
+        self.restore()
+        with mounts.Mount(self.cluster) as mount, self.connect() as client, ThreadPoolExecutor() as pool:
+            splits = pool.submit(client.splits, "/plain", "bytes")
+            with open(f"{mount.path}/log", "r+b") as log:
+                self.assertEqual(log.read(), b"line\n" * 2)
+            self.assertEqual(sum(split.length for split in splits.result()), 900_000)
+
+    @unittest.skipIf(mounts.why_not(), "needs FUSE")
     def test_closing_a_file_whose_content_was_lost_gives_no_job(self):
         with mounts.Mount(self.cluster) as mount:
             file = os.open(f"{mount.path}/lost", os.O_WRONLY | os.O_CREAT)

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "bus/messages/client/mount.h"
+#include "bus/messages/events.h"
 #include "master/state/epoch.h"
 #include "tests/master/master_fixture.h"
 
@@ -304,6 +305,25 @@ TEST_F(EpochTest, AMountOpensAGrownFileForWritingOnlyWithItsNewSize) {
   const auto opened = call_until_ok(bus::MountLook{.path = "/grown", .wants = bus::MountLook::kOpenToWrite}, 30s);
   ASSERT_TRUE(opened) << opened.error().text();
   EXPECT_EQ(opened->record.size, 100u);
+}
+
+TEST_F(EpochTest, AWriterWaitsForASizeThatIsLoggedLate) {
+  (void)written("/grown");
+  ASSERT_TRUE(call(bus::LocateForAppend{make_file("/log")}));
+  const auto copy = copy_directory();
+  go_on("b");
+  for (const auto& one : servers) one->length_takes = 1h;
+  start_copy(copy, 0);
+  ASSERT_TRUE(everybody_up());
+  const auto open = [](const char* path) {
+    return bus::MountLook{.path = path, .wants = bus::MountLook::kOpenToWrite};
+  };
+  EXPECT_FALSE(call(open("/log")));
+  world.clock.run_for(2min);
+  ASSERT_FALSE(call(bus::ListCursors{}).value().restoring);
+  EXPECT_FALSE(call(open("/grown")));
+  for (const auto& one : servers) one->length_takes = {};
+  for (const char* path : {"/grown", "/log"}) EXPECT_EQ(call_until_ok(open(path), 2min).value().record.size, 100u);
 }
 
 // One chunk whose content is not known yet does not keep clients from reading the others.
