@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/probe.h"
+#include "master/namespace/rules.h"
 #include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
@@ -17,6 +18,11 @@ constexpr Duration kLook = 250ms;
 constexpr Duration kUnloggedWait = 500ms;  // the ordinary activation then joins the one that the primary has begun
 constexpr Duration kRenewalFirst = 100ms, kRenewalLast = 5s;  // pauses between versions that only answer a conflict
 constexpr Duration kRenewalsKept = 60s;
+
+bool has_own_minimum(const MasterState& state, InodeId file) {
+  const Namespace& names = state.names();
+  return names.inode(file) != nullptr && effective_policy(names, names.directory_of(file)).minimum_for_writing > 0;
+}
 
 }  // namespace
 
@@ -185,7 +191,10 @@ Task<bool> ChunkActivator::order(ChunkHandle handle, Chunk chunk) {
   std::vector<SessionId> sessions;
   for (ServerId server : configuration.members) sessions.push_back(session_of(server));
   const std::optional<Chunk> before = state_.chunks().find(handle);
-  const bool frozen = before && must_be_frozen(handle, *before);
+  // A writer then needs a new version, for which the directory's minimum applies (Reconfigurer::change()).
+  const bool is_only_for_reading = restores_.is_restoring(handle, chunk) && has_own_minimum(state_, chunk.inode) &&
+                                   configuration.members.size() < health_.situation(handle, chunk).minimum;
+  const bool frozen = before && (must_be_frozen(handle, *before) || is_only_for_reading);
   if (before && !frozen) opened_(before->inode);
   // Then it may repeat its first answer: an earlier master asked, and could not log it any more.
   const Held* led = servers_.held(configuration.primary, handle);

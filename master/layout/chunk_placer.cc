@@ -109,7 +109,7 @@ std::vector<ServerId> ChunkPlacer::learners(const Situation& situation) {
   const std::size_t wanted = situation.unwritten ? situation.goal : situation.minimum;
   // After a restore, the only holder of the newest version may be in doubt.
   const bool resyncs = std::ranges::count(situation.members, Standing::in_doubt, &MemberStatus::standing) > 0;
-  if ((avoid.empty() && !resyncs) || kept.size() >= wanted) return {};
+  if ((avoid.empty() && !resyncs && !situation.renew) || kept.size() >= wanted) return {};
   if (situation.unwritten) chosen.clear();
   avoid.insert(avoid.end(), situation.reserved.begin(), situation.reserved.end());
   std::vector<ServerId> others = choose(kept, wanted - kept.size(), avoid, situation.minimum);

@@ -25,6 +25,12 @@ Task<bool> Reconfigurer::change(ChunkHandle handle, Chunk chunk, Situation situa
   co_await check_log(handle, configuration.version);
   situation.learners = placer_.learners(situation);
   Result<std::optional<NextConfiguration>> next = plan_configuration(situation);
+  // A restored chunk is readable only once it has been active, which a directory's minimum must not prevent.
+  // ChunkActivator freezes a version that has too few members.
+  if (!next && next.error().code == Code::not_enough_servers && restores_.is_restoring(handle, chunk)) {
+    situation.minimum = std::min(situation.minimum, placer_.minimum(bus::Policy(), chunk.goal));
+    next = plan_configuration(situation);
+  }
   if (!next) {
     Error error = std::move(next.error());
     error.message = fmt::format("chunk {} version {}: {}", handle, configuration.version, error.message);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "bus/messages/client/mount.h"
+#include "bus/messages/client/policy.h"
 #include "bus/messages/events.h"
 #include "master/state/epoch.h"
 #include "tests/master/master_fixture.h"
@@ -324,6 +325,28 @@ TEST_F(EpochTest, AWriterWaitsForASizeThatIsLoggedLate) {
   EXPECT_FALSE(call(open("/grown")));
   for (const auto& one : servers) one->length_takes = {};
   for (const char* path : {"/grown", "/log"}) EXPECT_EQ(call_until_ok(open(path), 2min).value().record.size, 100u);
+}
+
+TEST_F(EpochTest, AStricterMinimumStopsOnlyTheWritersOfARestoredChunk) {
+  bus::SetDirectoryPolicy strict{"/", {}};
+  strict.policy.minimum_for_writing = 3;
+  ASSERT_TRUE(call(strict));
+  const InodeId file = make_file("/grown");
+  const ChunkHandle handle = locate(file).value().handle;
+  const auto copy = copy_directory();
+  go_on("b");
+  int holders = 0;
+  for (const auto& one : servers) {
+    if (one->holding(handle) == nullptr || ++holders > 2) one->die();
+  }
+  start_copy(copy, 0);
+  world.clock.run_for(11min);
+  EXPECT_EQ(call(bus::Stat{"/grown"}).value().size, 100u) << "the chunk has been active";
+  EXPECT_FALSE(call_until_ok(bus::LocateForWrite{file, 0, {}}));
+  for (const auto& one : servers) {
+    if (!one->registered()) one->live();
+  }
+  EXPECT_EQ(call_until_ok(bus::LocateForWrite{file, 0, {}}).value().members.size(), 3u);
 }
 
 // One chunk whose content is not known yet does not keep clients from reading the others.
