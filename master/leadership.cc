@@ -12,13 +12,13 @@
 #include "master/health/live_health.h"
 #include "master/history_copier.h"
 #include "master/mounts/older_clients.h"
+#include "master/space/first_counts.h"
 
 namespace gfs::master {
 
 namespace {
 
 constexpr Duration kTick = 1s, kCensusTick = 100ms;
-constexpr int kFirstCountPieces = 10;    // in each tick
 constexpr Duration kBehindLasting = 3s;  // longer than a deposed leader takes to step down
 constexpr std::size_t kSeedsMax = 8;
 
@@ -550,12 +550,9 @@ Task<> Leadership::advance_log_for_repairs() {
 Task<> Leadership::count_chunks() {
   while (true) {
     co_await sleep_for_chore(executor_, kCensusTick);
-    // Health knows of no lost chunk and no lack of space before the first count, so that count is faster.
-    for (int left = outlook_.has_counted() ? 1 : kFirstCountPieces; left > 0; --left) {
-      census_.advance(executor_.now());
-      outlook_.advance(executor_.now());
-      if (left > 1) co_await executor_.sleep(Duration::zero());
-    }
+    census_.advance(executor_.now());
+    outlook_.advance(executor_.now());
+    co_await complete_first_counts(&executor_, &census_, &outlook_);
   }
 }
 

@@ -6,6 +6,8 @@ namespace gfs::master {
 
 Task<> report_health_changes(Executor* executor, AdminService* admin, LiveEvents* live) {
   constexpr Duration kCheckEvery = 1s;
+  constexpr Duration kLossesKnownAfter = 30s;  // a new leader takes a lost server for a suspect one at first
+  const Instant losses_known = executor->now() + kLossesKnownAfter;
   std::uint64_t takeovers = 0;
   while (true) {
     co_await live->wait_until_wanted(LiveEvents::Topic::health);
@@ -17,11 +19,15 @@ Task<> report_health_changes(Executor* executor, AdminService* admin, LiveEvents
         event.kind = "health.changed";
         event.reason = status->health;
         for (const std::string& code : status->codes) event.reason += " " + code;
-        const bool changed = !reported.empty() && reported != event.reason;
-        reported = event.reason;
+        if (reported.empty()) reported = event.reason;
         // This leader does not know what its predecessor has reported.
-        const bool taken_over = std::exchange(takeovers, live->takeovers()) != live->takeovers();
-        if (changed || taken_over) live->add(LiveEvents::Topic::health, std::move(event));
+        const bool is_news = reported != event.reason || takeovers != live->takeovers();
+        const bool is_sure = admin->has_counted_reports() && (status->suspect == 0 || executor->now() >= losses_known);
+        if (is_news && (is_sure || !status->codes.empty())) {
+          reported = event.reason;
+          takeovers = live->takeovers();
+          live->add(LiveEvents::Topic::health, std::move(event));
+        }
       }
       co_await sleep_for_chore(*executor, kCheckEvery);
     }

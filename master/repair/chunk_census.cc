@@ -63,6 +63,10 @@ bool ChunkCensus::has_all_reports() const {
   });
 }
 
+bool ChunkCensus::is_behind() const {
+  return state_.chunks().size() >= kPiece && (basis_ == Basis::none || (basis_ == Basis::guess && has_all_reports()));
+}
+
 void ChunkCensus::count(ChunkHandle handle, const Chunk& chunk) {
   const Replicas replicas = look(handle, chunk);
   const std::size_t sound = std::min<std::size_t>(replicas.sound, 3);
@@ -92,6 +96,18 @@ void ChunkCensus::count(ChunkHandle handle, const Chunk& chunk) {
   if (walking_.lacking.size() < kLackingMax) walking_.lacking.push_back(handle);
 }
 
+// Only a server's first report counts, so that one that comes and goes cannot keep the leader counting.
+void ChunkCensus::restart_after_first_reports() {
+  for (const auto& [id, server] : servers_.all()) {
+    if (!server.reported || !reported_.insert(id).second) continue;
+    basis_ = std::min(basis_, Basis::guess);
+    walk_basis_ = Basis::guess;
+  }
+  if (basis_ == Basis::reports || walk_basis_ == Basis::reports || !has_all_reports()) return;
+  walking_ = {};
+  at_ = {};
+}
+
 void ChunkCensus::advance(Instant now) {
   here_.clear();
   for (const auto& [id, server] : servers_.all()) {
@@ -106,7 +122,9 @@ void ChunkCensus::advance(Instant now) {
     rack_of_.push_back(std::uint64_t{1} << racks.try_emplace(rack, racks.size()).first->second % 64);
   }
   racks_ = racks.size();
+  restart_after_first_reports();
   if (walking_.total == 0) {
+    walk_basis_ = has_all_reports() ? Basis::reports : Basis::guess;
     walking_.fewest_servers = std::ssize(here_);
     walking_.fewest_racks = std::ssize(racks);
   }
@@ -118,6 +136,7 @@ void ChunkCensus::advance(Instant now) {
   });
   if (left == 0) return;
   complete_ = std::exchange(walking_, {});
+  basis_ = std::max(basis_, walk_basis_);
   at_ = {};
 }
 

@@ -1,7 +1,8 @@
 // ChunkCensus: the number of chunks that have all their replicas, too few, none, or damaged ones.
 //
 // Each call looks at one piece of the chunk table, so that no question costs more. A small table is counted when asked;
-// a larger one shows the last complete walk.
+// a larger one shows the last complete walk. A new leader knows a server's replicas only from its first report, so it
+// starts the walk again when these reports have arrived.
 //
 // Owned by Master; pure: `now` is an argument.
 #pragma once
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "master/servers/server_table.h"
@@ -61,8 +63,13 @@ class ChunkCensus {
   Readable readable(ChunkHandle handle, const Chunk& chunk, std::uint64_t length) const;
   // Whether all those servers have reported their replicas. Until then, readable() guesses.
   bool has_all_reports() const;
+  // Whether a walk has been completed that began with all reports. Until then, the counts may be too optimistic.
+  bool has_counted_reports() const { return basis_ == Basis::reports; }
+  // Whether a new leader has no counts of a large table yet, or has only guessed although the reports have arrived.
+  bool is_behind() const;
 
  private:
+  enum class Basis : std::uint8_t { none, guess, reports };
   struct Replicas {
     std::size_t sound = 0;
     std::uint64_t racks = 0;                 // of the sound ones, a bit for each
@@ -72,6 +79,7 @@ class ChunkCensus {
   };
   Replicas look(ChunkHandle handle, const Chunk& chunk) const;
   void count(ChunkHandle handle, const Chunk& chunk);
+  void restart_after_first_reports();
 
   const MasterState& state_;
   const ServerTable& servers_;
@@ -82,6 +90,8 @@ class ChunkCensus {
   std::size_t racks_ = 0;
   ChunkCounts walking_;
   ChunkCounts complete_;
+  std::set<ServerId> reported_;                           // to this leader, at any time
+  Basis basis_ = Basis::none, walk_basis_ = Basis::none;  // the best of all complete walks, and that of the current one
 };
 
 }  // namespace gfs::master

@@ -8,6 +8,7 @@
 #include "master/namespace/removal.h"
 #include "master/namespace/rules.h"
 #include "master/servers/program_versions.h"
+#include "master/space/first_counts.h"
 
 namespace gfs::master {
 
@@ -110,6 +111,7 @@ bus::ClusterStatus::Space AdminService::divide_space(std::uint64_t used) {
 }
 
 Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Caller) {
+  co_await complete_first_counts(&endpoint_->executor(), &census_, &outlook_);
   bus::ClusterStatus::Reply reply;
   reply.cluster = endpoint_->cluster();
   reply.address = address_;

@@ -68,6 +68,8 @@ class AdminService {
   std::size_t needed_for_writing() const;
   // The servers on which more space would let repair continue.
   std::set<ServerId> short_of_space() const { return outlook_.due(now()).short_of_space; }
+  // False while a new leader's status may say OK only because a server has not reported its replicas.
+  bool has_counted_reports() const { return census_.has_counted_reports(); }
   // Of the servers that are up.
   ClusterSpace space(std::uint64_t expected = 0) const;
 

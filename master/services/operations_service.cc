@@ -6,6 +6,7 @@
 #include "base/units.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
+#include "master/space/first_counts.h"
 
 namespace gfs::master {
 
@@ -197,10 +198,7 @@ Task<bus::AskStop::Reply> OperationsService::ask_stop(bus::AskStop ask, bus::Cal
     if ((sound == 0 || few) && reply.some.size() < kExamples) reply.some.push_back(handle);
   };
   co_await walk(look);
-  while (!outlook_.has_counted()) {
-    outlook_.advance(now());
-    co_await endpoint_->executor().sleep(Duration::zero());
-  }
+  co_await complete_first_counts(&endpoint_->executor(), &census_, &outlook_);
   const RepairForecast forecast = outlook_.without({ask.servers.begin(), ask.servers.end()}, now());
   reply.needed_bytes = forecast.needed;
   reply.missing_bytes = forecast.missing;
@@ -239,6 +237,7 @@ Task<bus::Done> OperationsService::set_repair(bus::SetRepair ask, bus::Caller ca
 }
 
 Task<bus::ListRepairs::Reply> OperationsService::list_repairs(bus::ListRepairs ask, bus::Caller) {
+  co_await complete_first_counts(&endpoint_->executor(), &census_, &outlook_);
   const std::uint32_t limit = std::min(ask.limit, kRepairsMax);
   bus::ListRepairs::Reply reply = repair_.status(limit);
   lacking_.add_to(reply, limit, now());

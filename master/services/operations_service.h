@@ -38,6 +38,7 @@ class OperationsService {
         repair_(repair),
         balance_(balance),
         decisions_(decisions),
+        census_(census),
         outlook_(outlook),
         lacking_(state, servers, repair.planner(), census) {}
 
@@ -77,6 +78,7 @@ class OperationsService {
   const RepairLoop& repair_;
   const BalanceLoop& balance_;
   DecisionLog& decisions_;
+  ChunkCensus& census_;
   SpaceOutlook& outlook_;
   LackingChunks lacking_;
   bus::Endpoint* endpoint_ = nullptr;

@@ -117,6 +117,26 @@ TEST_F(LiveSubscriber, ReplicasThatAreNotReportedYetDoNotShortenAFile) {
   }
 }
 
+struct LiveHealth : ClusterTest {};
+
+TEST_F(LiveHealth, ANewLeaderDoesNotReportOkBeforeItKnows) {
+  start(4);
+  cluster->kill_chunkserver(3);
+  world.run_for(30s);
+  client::Subscriber subscriber(*filesystem, {.filter = {.kinds = {"health.changed"}}, .live = true});
+  ASSERT_TRUE(world.run(subscriber.next(2s), 60s));
+  cluster->kill_master();
+  cluster->start_master();
+  std::vector<std::string> reported;
+  for (const Instant end = world.now() + 30s; world.now() < end;) {
+    const std::vector<bus::Event> events = world.run(subscriber.next(1s), 60s).value();
+    for (const bus::Event& one : events) reported.push_back(one.reason);
+  }
+  ASSERT_FALSE(reported.empty());
+  EXPECT_EQ(std::ranges::count(reported, "OK"), 0);
+  EXPECT_EQ(reported.back(), "WARN GFS_SERVERS_LOST");
+}
+
 struct MasterWithoutLiveEvents {
   Task<bus::Hello::Reply> hello(bus::Hello /*ask*/, bus::Caller /*caller*/) {
     co_return bus::Hello::Reply{cluster, "gfs-master 0.6.0", 64 << 20};
