@@ -9,16 +9,6 @@
 
 namespace gfs::master {
 
-namespace {
-
-// A chunk lies on one disk, so the remains of several disks do not add up.
-bool fits_on_a_disk(const Server& server, std::uint64_t bytes) {
-  const auto fits = [bytes](const bus::DiskInfo& disk) { return disk.free >= bytes; };
-  return server.account().now.free >= bytes && (server.disks.size() < 2 || std::ranges::any_of(server.disks, fits));
-}
-
-}  // namespace
-
 Result<AllocateChunkOp> ChunkPlacer::plan(InodeId file, std::uint32_t index) {
   Result<const Inode*> inode = state_.names().file(file);
   if (!inode) return fail(std::move(inode));
@@ -47,7 +37,7 @@ Error ChunkPlacer::no_place(std::size_t needed, std::size_t found) const {
   Error error{Code::not_enough_servers, {}, {}};
   for (const auto& [id, known] : state_.servers()) {
     const Server* server = servers_.find(id);
-    if (server == nullptr || !servers_.up(id, now()) || fits_on_a_disk(*server, settings_.room)) continue;
+    if (server == nullptr || !servers_.up(id, now()) || server->fits_on_a_disk(settings_.room)) continue;
     error.why.push_back({fmt::format("server {} at {}", id, known.control), "no_space: its disks are full"});
   }
   error.message = fmt::format(
@@ -69,7 +59,7 @@ ChunkPlacer::WithRoom ChunkPlacer::count_with_room(std::uint64_t bytes) const {
   for (const auto& [id, server] : servers_.all()) {
     if (!servers_.up(id, now()) || state_.directives().spared(id, state_.time_at(now()))) continue;
     const SpaceAccount account = server.account();
-    const bool fits = fits_on_a_disk(server, bytes);
+    const bool fits = server.fits_on_a_disk(bytes);
     const std::uint64_t purged = account.after_purging() - std::min(account.garbage, server.refused_garbage_bytes);
     count.now += fits ? 1 : 0;
     count.after_purging += fits || (purged > account.now.free && purged >= bytes) ? 1 : 0;
@@ -168,7 +158,7 @@ bool ChunkPlacer::can_rejoin(ServerId id, ChunkHandle handle, const Chunk& chunk
 bool ChunkPlacer::can_join(ServerId id, const Chunk& chunk, const std::vector<ServerId>& avoid) const {
   const Server* server = servers_.find(id);
   return server != nullptr && servers_.up(id, now()) && !chunk.configuration.has(id) &&
-         std::find(avoid.begin(), avoid.end(), id) == avoid.end() && fits_on_a_disk(*server, settings_.room) &&
+         std::find(avoid.begin(), avoid.end(), id) == avoid.end() && server->fits_on_a_disk(settings_.room) &&
          server->space.takes_replicas(now()) && !state_.directives().spared(id, state_.time_at(now()));
 }
 
@@ -189,7 +179,7 @@ std::vector<ServerId> ChunkPlacer::choose(const std::vector<ServerId>& present, 
     if (std::find(present.begin(), present.end(), id) != present.end()) {
       if (!state_.directives().drains(id)) wish.present.push_back(candidate);  // its rack will be free
     } else if (servers_.up(id, now()) && std::find(avoid.begin(), avoid.end(), id) == avoid.end() &&
-               !state_.directives().spared(id, time) && fits_on_a_disk(server, settings_.room)) {
+               !state_.directives().spared(id, time) && server.fits_on_a_disk(settings_.room)) {
       const bool roomy = server.space.takes_replicas(now());
       const bool is_short = account.spare_now() < settings_.room;
       const bool is_sparing =

@@ -44,7 +44,7 @@ void add_room(bus::InodeRecord& record, const MasterState& state, const ServerTa
   if (record.type != FileType::file || record.parent.value == 0) return;
   std::uint32_t roomy = 0, full = 0;
   for (const auto& [id, server] : servers.all()) {
-    if (servers.up(id, now)) ++(server.account().now.free >= state.chunk_size() ? roomy : full);
+    if (servers.up(id, now)) ++(server.fits_on_a_disk(state.chunk_size()) ? roomy : full);
   }
   if (full > 0 && roomy <= record.replicas / 2) record.room = 0;
   const Namespace& names = state.names();

@@ -19,8 +19,9 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
     } else if (space.nearly_full()) {
       ++all.nearly_full;
     }
-    fits += !space.space().full();
-    fits_well += !space.space().full() && !space.nearly_full();
+    const bool takes_a_chunk = space.space().capacity == 0 || server.fits_on_a_disk(space.space().chunk);
+    fits += takes_a_chunk;
+    fits_well += takes_a_chunk && !space.nearly_full();
     // The quarantine is purged before the trash.
     const SpaceAccount account = server.account();
     const FreeSpace& disk = space.space();

@@ -45,6 +45,11 @@ SpaceAccount Server::account() const {
           .promised = copying_bytes + copied_bytes[0] + copied_bytes[1]};
 }
 
+bool Server::fits_on_a_disk(std::uint64_t bytes) const {
+  const auto fits = [bytes](const bus::DiskInfo& disk) { return disk.free >= bytes; };
+  return free >= bytes && (disks.size() < 2 || std::ranges::any_of(disks, fits));
+}
+
 void ServerTable::take_over(const std::function<bool(ServerId)>& left, Instant now) {
   ahead_.clear();  // they had seen the leader that followed this master's last term
   for (auto& [id, server] : servers_) {

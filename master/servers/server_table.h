@@ -94,6 +94,8 @@ struct Server {
   SortedMap<ChunkHandle, Held> holdings;
 
   SpaceAccount account() const;
+  // A chunk is stored on one disk, so the free space of several disks does not add up.
+  bool fits_on_a_disk(std::uint64_t bytes) const;
   LossSigns signs() const { return {heard, answered, lived, believed_dead, doubted}; }
   bool registered() const { return !session.nil() && !left; }
   bool has_ended(SessionId one) const { return std::find(ended.begin(), ended.end(), one) != ended.end(); }

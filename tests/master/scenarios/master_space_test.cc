@@ -1,6 +1,7 @@
 // When disks fill up, health warns before writes fail, deleted data is purged early, and full members are dropped.
 #include <string>
 
+#include "bus/messages/client/mount.h"
 #include "bus/messages/monitoring.h"
 #include "tests/master/master_fixture.h"
 
@@ -76,6 +77,18 @@ TEST_F(SpaceTest, ABadDiskIsNotAFullOne) {
   servers[0]->disks[0] = {.name = "/a", .full = true, .capacity = kGiB};
   world.clock.run_for(2s);
   EXPECT_THAT(codes(), Contains("GFS_SERVERS_FULL"));
+}
+
+TEST_F(SpaceTest, TheRemainsOfTwoDisksDoNotAddUp) {
+  start_servers(3);
+  const InodeId file = make_file("/f");
+  for (const auto& one : servers)
+    one->disks = {{.name = "/a", .capacity = kGiB, .free = 40 * kMiB},
+                  {.name = "/b", .capacity = kGiB, .free = 40 * kMiB}};
+  set_free(80 * kMiB);
+  EXPECT_FALSE(locate(file));
+  EXPECT_EQ(call(bus::MountLook{.inode = file}).value().record.room, 0U);
+  EXPECT_THAT(codes(), Contains("GFS_CLUSTER_FULL"));
 }
 
 TEST_F(SpaceTest, TheMastersDiskIsWatchedToo) {
