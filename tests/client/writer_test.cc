@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "bus/flow/adaptive_window.h"
 #include "client_cli/client/io/open_file.h"
 #include "tests/client/fake_cluster.h"
 
@@ -164,6 +165,26 @@ TEST_F(Writing, P19_APrimaryThatGetsNoBytesIsReplaced) {
   ASSERT_TRUE(written) << written.error().text();
   EXPECT_EQ(servers[0].calls["write"], 3) << "each of the three members was the first hop once";
   EXPECT_EQ(servers[1].calls["write"], 1);
+}
+
+TEST_F(Writing, ThatPrimaryIsReplacedInTimeAfterLatePushes) {
+  auto file = open();
+  const Bytes piece = Bytes::of(some_bytes(bus::AdaptiveWindow::kLeast));
+  push_through_proxy(piece.size() / 16'000);
+  ASSERT_TRUE(run(file->write(0, piece)));
+  push_through_proxy(1 << 20);
+  proxy_idle_at = {};
+  servers[0].faults["write"] = std::deque<Fault>(1000, {Code::missing_data});
+  master.reported_unreachable.clear();
+  master.on_failed = [&] {
+    if (std::ranges::count(master.reported_unreachable, servers[0].id) == 0) return;
+    master.members = {&servers[1], &servers[0], &servers[2]};
+    master.version = {2};
+  };
+  const Instant start = world.now();
+  const Result<> written = run(file->write(piece.size(), piece));
+  ASSERT_TRUE(written) << written.error().text();
+  EXPECT_LT(world.now() - start, settings.deadline * 2 / 3) << "a real replacement needs some seconds";
 }
 
 // The bytes look lost while they wait in the proxy, and each copy of them delays the later pieces.

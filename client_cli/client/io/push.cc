@@ -49,6 +49,8 @@ void PushSeries::note_push(const Context& context, std::uint64_t size, std::size
   Duration wait = now < context.late_push.valid_until ? 2 * context.late_push.took : Duration::zero();
   if (count_ > members) wait = std::max<Duration>(wait, 1s * (1 << std::min(count_ - members, kDoublingsMax)));
   next_push_ = now + std::min(wait, context.settings.deadline * 2 / 5);  // bytes that are lost get two more pushes
+  // The primary is reported only after every member has been the first hop, and its successor needs time too.
+  if (count_ <= members) next_push_ = std::min(next_push_, first_push_ + context.settings.deadline * 3 / 5);
 }
 
 void PushSeries::note_reply(Context& context, Code code) {
