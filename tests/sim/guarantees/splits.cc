@@ -29,6 +29,11 @@ class SplitFiles final : public Feature {
     (void)co_await client->run(divide_unsynced(client->filesystem)).outcome();
   }
 
+  Task<> after_outage() override {
+    recovered_cuts_ = stage_.site.power_cuts();
+    co_return;
+  }
+
   Task<> check() override {
     for (const std::string name : {"records", "lines", "copy"})
       co_await stage_.op.command("run a parallel job", std::bind_front(&SplitFiles::run_job, this, name));
@@ -119,7 +124,7 @@ class SplitFiles final : public Feature {
     const Unit unit = is_framed ? Unit::records : Unit::lines;
     const std::uint64_t length = name == "table" ? kTableSize / 4 : kSiteChunkSize / 2;
     const client::SplitOptions options{unit, length + stage_.random.below(2 * length)};
-    const std::uint64_t synced = synced_;
+    const std::uint64_t synced = synced_, recovered_cuts = recovered_cuts_;
     std::vector<client::PlannedSplit> splits = co_await client::plan_splits(filesystem, path_of(name), options);
     if (splits.empty()) co_return;
     const client::PlannedSplit last = splits.back();
@@ -133,11 +138,17 @@ class SplitFiles final : public Feature {
       if (!std::ranges::includes(expected, got)) found("a split of " + name + " gave data that was not divided");
       if (!read && read.error().code == Code::conflict) {
         PROBE("a file changed after it was divided into splits");
-        if (name != "table" && !read.error().message.contains("unsynced")) found(read.error().text());
+        if (name == "copy") found(read.error().text());
+        if (name == "records" || name == "lines") check_loss(read.error(), recovered_cuts);
       }
       co_await Result<>(read);
     }
     if (got != expected) found(fmt::format("the splits of {} gave {} of {} pieces", name, got.size(), expected.size()));
+  }
+
+  // Appends can be lost only by a power cut from which the site had not recovered when the splits were planned.
+  void check_loss(const Error& conflict, std::uint64_t recovered_cuts) {
+    if (stage_.site.power_cuts() == recovered_cuts || !conflict.message.contains("unsynced")) found(conflict.text());
   }
 
   // A file in doubt ends at its synced size, and may get the rest back.
@@ -208,7 +219,10 @@ class SplitFiles final : public Feature {
     for (const auto& [token, expected] : divided | std::views::reverse | std::views::take(5)) {
       Pieces got;
       const Result<> read = co_await read_split(token, &got, filesystem).outcome();
-      if (!read && read.error().code == Code::conflict) PROBE("a split lost its unsynced appends");
+      if (!read && read.error().code == Code::conflict) {
+        PROBE("a split lost its unsynced appends");
+        check_loss(read.error(), recovered_cuts_);
+      }
       if (read ? got != expected : !got.empty()) found("a split gave a record that was appended later");
     }
   }
@@ -219,7 +233,8 @@ class SplitFiles final : public Feature {
 
   Stage& stage_;
   std::uint64_t serial_ = 0;
-  std::uint64_t synced_ = 0;  // the end of the last synced record
+  std::uint64_t synced_ = 0;          // the end of the last synced record
+  std::uint64_t recovered_cuts_ = 0;  // the site's power cuts when the last outage ended
 };
 
 }  // namespace

@@ -62,6 +62,7 @@ Daemon& Site::install(Machine& machine, bus::Role role) {
 void Site::power_off(Machine& machine) {
   ++machine.power_changes;
   if (!std::exchange(machine.powered, false)) return;
+  ++power_cuts_;
   disturb("power off " + machine.name);
   for (Daemon* daemon : machine.daemons()) daemon->lose_power();
   silence(machine);

@@ -63,6 +63,8 @@ class Site {
   bool has_quorum() const;
   // The last time that a serving process or a link failed.
   Instant disturbed_at() const { return disturbed_at_; }
+  // How often a running machine has lost power.
+  std::uint64_t power_cuts() const { return power_cuts_; }
 
   // Logs an event for --verbose. disturb() also sets disturbed_at().
   void note(const std::string& what) const;
@@ -88,6 +90,7 @@ class Site {
   const Plan& plan_;
   int names_ = 0;
   Instant disturbed_at_{};
+  std::uint64_t power_cuts_ = 0;
   std::vector<std::string> violations_;
   std::vector<std::unique_ptr<bus::SimBus>> abandoned_ports_;
   std::deque<Machine> machines_;
