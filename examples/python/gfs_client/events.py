@@ -128,6 +128,7 @@ def notices(context: "zmq.Context[Any]", address: str, prefixes: Iterable[str],
         socket.maxmsgsize = FRAME_MAX
         socket.heartbeat_ivl = 2000  # detects a dead publisher, and connects again
         socket.heartbeat_timeout = 6000
+        socket.rcvhwm = 0  # libzmq aborts the process if a heartbeat times out while the receive queue is full
         wanted = tuple(prefix.encode(errors="surrogateescape") for prefix in prefixes)
         for prefix in wanted:
             socket.subscribe(prefix[:PREFIX_MAX])
