@@ -9,6 +9,7 @@ import tempfile
 import unittest
 import zipfile
 from pathlib import Path
+from unittest import mock
 
 import fsspec
 from source_package import Cluster, gfs, main
@@ -91,6 +92,8 @@ class Filesystem(unittest.TestCase):
             with self.subTest(wrong=wrong), self.assertRaises(wrong):
                 call()
         fs.touch(self.path, truncate=False)
+        with mock.patch.object(fs, "exists", return_value=False):  # another client creates it just after the check
+            fs.touch(self.path, truncate=False)
         self.assertEqual((fs.ls(self.top, detail=False), fs.cat(self.path)), ([self.path], b"data"))
 
     def test_moves(self):

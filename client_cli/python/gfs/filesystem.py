@@ -248,10 +248,12 @@ class GfsFileSystem(AbstractFileSystem):
         return kept
 
     def touch(self, path: str, truncate: bool = True, **_: Any) -> None:
-        if truncate or not self.exists(path):
-            self.pipe_file(path, b"")
-        else:
-            self.client.utime(self._strip_protocol(path))
+        if truncate:
+            return self.pipe_file(path, b"")
+        if not self.exists(path):
+            with contextlib.suppress(FileExistsError):  # another client has created it meanwhile
+                return self.pipe_file(path, b"", mode="overwrite" if self.islink(path) else "create")
+        self.client.utime(self._strip_protocol(path))
 
     def symlink(self, path1: str, path2: str, **_: Any) -> None:
         """Create a link at `path2` that leads to `path1`, which may be relative to the link's directory."""
