@@ -67,10 +67,7 @@ Task<Bytes> next_piece(Shared& shared, std::shared_ptr<ObjectReader> reader, Byt
   co_return std::move(piece);
 }
 
-Task<HttpResponse> respond_with_object(Call& call) {
-  using enum client::VersionReader::Use;
-  const Object object = co_await call.require_object(call.target.bucket, call.target.key,
-                                                     call.http.method == "HEAD" ? attributes : content);
+Task<HttpResponse> respond_with(Call& call, Object object) {
   const Description description = Description::decode(object.description).value_or(Description());
   HttpResponse response{.length = object.size};
   response.headers = co_await object_headers(call, object, description);
@@ -100,6 +97,23 @@ Task<HttpResponse> respond_with_object(Call& call) {
   co_return response;
 }
 
+Task<HttpResponse> respond_with_object(Call& call) {
+  using enum client::VersionReader::Use;
+  Object object = co_await call.require_object(call.target.bucket, call.target.key,
+                                               call.http.method == "HEAD" ? attributes : content);
+  co_return co_await respond_with(call, std::move(object));
+}
+
+Task<HttpResponse> respond_with_unsynced(Call& call) {
+  Object object =
+      co_await call.require_object(call.target.bucket, call.target.key, client::VersionReader::Use::content);
+  if (object.appends) {
+    object.size = co_await object.content->include_unsynced();
+    object.description.clear();  // so that the ETag depends on the size
+  }
+  co_return co_await respond_with(call, std::move(object));
+}
+
 // The checksums of parts are not stored, and neither are sizes that vary too much.
 Result<> add_parts(XmlWriter& xml, const Call& call, const Object& object, const Description& description) {
   constexpr std::uint64_t kPageMax = 1000;
@@ -124,6 +138,8 @@ Result<> add_parts(XmlWriter& xml, const Call& call, const Object& object, const
 }  // namespace
 
 Task<HttpResponse> get_object(Call& call) { return repeat_after_races(call, &respond_with_object); }
+
+Task<HttpResponse> get_with_unsynced(Call& call) { return repeat_after_races(call, &respond_with_unsynced); }
 
 Task<HttpResponse> get_object_attributes(Call& call) {
   const Object object =

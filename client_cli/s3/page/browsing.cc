@@ -154,7 +154,7 @@ Task<HttpResponse> serve_file(Visit& visit) {
   const bool is_download = visit.has("download");
   co_await visit.aim_at(path);
   visit.call.target.query.clear();
-  HttpResponse response = co_await explain_writer(visit, path, get_object(visit.call));
+  HttpResponse response = co_await explain_writer(visit, path, get_with_unsynced(visit.call));
   make_inert(response, visit.call.target.key, is_download);
   co_return response;
 }

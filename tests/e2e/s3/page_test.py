@@ -133,6 +133,19 @@ class Page(BucketCase):
         self.assertNotEqual(first.headers["x-gfs-version"], last.headers["x-gfs-version"])
         self.assertEqual((len(last.body), last.headers["x-gfs-offset"]), (65536, str(200_000 - 65536)))
 
+    def test_a_download_has_the_unsynced_records_that_the_viewer_shows(self):
+        path, etags = f"{self.top}/a.log", set()
+        writer = self.enterContext(subprocess.Popen(self.cluster.command("rappend", "--raw", path),
+                                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        for content in (b"record\n", b"record\nrecord\n"):
+            os.write(writer.stdin.fileno(), b"record\n")
+            wait_for("the record", lambda: self.owner.ask("GET", "text", path=path).body == content)
+            download = self.owner.follow(self.owner.do("GET", "entry", path=path)["link"])
+            self.assertEqual(download.body, content)
+            etags.add(download.headers["etag"])
+        self.assertEqual(len(etags), 2)
+        writer.communicate()
+
     def test_the_cluster_enforces_the_key(self):
         self.put("a.txt")
         path = f"{self.top}/a.txt"
