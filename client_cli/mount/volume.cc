@@ -254,10 +254,7 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
     if (node != kRootNode) (void)co_await parts.look(found, 0);
   }
   const std::shared_ptr<OpenFiles::Shared> shared = parts.files.find(found->record.inode);
-  if (shared && shared->needs_measuring()) {
-    co_await shared->file.view().update();
-    co_await shared->file.view().measure();
-  }
+  if (shared && shared->needs_measuring()) co_await shared->file.measure();
   const bool is_sparse = found->holes && found->holes->is_sparse;
   if (shared && (is_sparse ? shared->file.clean() : shared->writers == 0)) co_await shared->file.view().count_holes();
   if (!shared && is_sparse && (!found->has_counted_holes() || parts.connection.now() >= found->holes->retry)) {

@@ -205,6 +205,8 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread, bool only_a
   const HandleId id = ++parts.last_handle;
   OpenFiles::Shared& shared = *parts.files.open(id, *found, writes).shared;
   shared.file.view().adopt(*reply);
+  const bool may_be_own = in_use && (shared.authors > 0 || shared.handles == 1);  // or its close is not announced yet
+  if (reply->writes.being_written && !may_be_own) shared.had_other_writer = true;
   const PagesVersion version{ContentVersion::of(found->record), reply->writes.revision};
   // The event about a change may still be on its way. The kernel's attributes may be older than the record, too.
   if (version.reported != shown || found->pages != version || shared.needs_measuring())
@@ -271,6 +273,10 @@ Task<Bytes> Volume::read(HandleId handle, std::uint64_t offset, std::uint64_t si
   announce_read(size);
   open->shared->has_pages = true;
   open->shared->file.end_write(thread);
+  open->set_writing(false);
+  // The kernel asks for the size only before it reads through its cache.
+  if (direct && offset >= open->shared->file.size() && open->shared->needs_measuring())
+    co_await open->shared->file.measure();
   Task<Bytes> reading =
       direct ? open->shared->file.read(offset, size, open->reader) : parts_->read_pages(open, offset, size, thread);
   Bytes bytes = co_await std::move(reading);
@@ -338,8 +344,10 @@ Task<> Volume::Parts::write(OpenFiles::Handle* open, std::uint64_t offset, std::
   if (mode.direct && mode.drops_privileges) drop_privileges(shared, mode.thread);
   shared.last_write = ++services.writes;
   shared.has_appended = shared.has_appended || mode.appends;
+  open->set_writing(true);
   co_await kernel.prepare_change(shared.node.id);
   const std::uint64_t kernel_end = offset + bytes.size();  // also for an append, which may land later in the file
+  const std::uint64_t first_changed = mode.appends ? std::min(offset, file.size()) : offset;
   if (mode.appends) offset = file.size();
   if (!mode.appends) open->note_write();
   if (offset >= file.size() + client::kBlockSize) shared.node.note_hole();
@@ -351,7 +359,7 @@ Task<> Volume::Parts::write(OpenFiles::Handle* open, std::uint64_t offset, std::
   kernel.note_written(shared.node, kernel_end);
   // The kernel's pages lack these bytes. The last one is padded with zeros, which a reader would see once the size grows.
   if (mode.direct && shared.handles > 1 && (!mode.appends || std::exchange(shared.has_pages, false))) {
-    kernel.invalidate_pages(shared.node.id, offset);
+    kernel.invalidate_pages(shared.node.id, first_changed);
     co_await kernel.pages_drained();
   }
   // Shells ignore errors of close(), so a write that may not fit waits for the cluster's verdict.

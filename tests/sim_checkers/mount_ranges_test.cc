@@ -1,4 +1,4 @@
-// fallocate() on a mount, while other clients write to the same file.
+// Calls on a mount that depend on the size of a file, while other clients write to that file.
 #include "tests/sim_checkers/mount_fixture.h"
 
 namespace gfs::sim::mounts {
@@ -85,6 +85,48 @@ TEST_F(MountRanges, AllocatingKeepsAConcurrentWriteToAPackedFile) {
     ASSERT_TRUE(world.run(writer->close(), 60s));
   }
   ASSERT_TRUE(world.run(other.unmount(), 120s));
+}
+
+TEST_F(MountRanges, AReaderBesideAWriterSeesUnsyncedRecords) {
+  open_log();
+  ASSERT_TRUE(world.run(file->append("own"), 60s));
+  EXPECT_EQ(content_of("log"), "firstown");
+  append("second");
+  EXPECT_EQ(content_of("log"), "firstownsecond");
+}
+
+TEST_F(MountRanges, ADescriptorThatMayWriteSeesUnsyncedRecords) {
+  open_log();
+  append("second");
+  world.run_for(2s);
+  EXPECT_EQ(world.run(file->read_all(), 60s).value(), "firstsecond");
+}
+
+TEST_F(MountRanges, ADirectReadSeesUnsyncedRecords) {
+  open_log();
+  ASSERT_TRUE(world.run(file->append("own"), 60s));
+  world.run_for(2s);
+  append("second");
+  EXPECT_EQ(world.run(process->volume.read(file->handle(), 8, 100, 0, true), 60s)->view(), "second");
+}
+
+TEST_F(MountRanges, AWriterOpensAFileWithItsUnsyncedSize) {
+  const auto other = world.run(scene.client().open(in_cluster("file"), client::Filesystem::Open::create), 60s).value();
+  ASSERT_TRUE(world.run(other->write(0, Bytes::of(std::string("data"))), 60s));
+  file = world.run(calls().open("file", Access::write), 60s).value();
+  EXPECT_EQ(world.run(file->status(), 60s)->size, 4u);
+}
+
+TEST_F(MountRanges, ATruncationDoesNotTrustTheCachedSize) {
+  file = world.run(calls().open("file", Access::create_new), 60s).value();
+  world.run_for(2s);
+  process->pause();  // so that the event about the write has not been applied
+  const auto other = world.run(scene.client().open(in_cluster("file"), client::Filesystem::Open::write), 60s).value();
+  ASSERT_TRUE(world.run(other->write(0, Bytes::of(std::string("data"))), 60s));
+  ASSERT_TRUE(world.run(other->close(), 60s));
+  process->resume(false);
+  ASSERT_TRUE(world.run(file->truncate(0), 60s));
+  EXPECT_EQ(content_of("file"), "");
 }
 
 }  // namespace

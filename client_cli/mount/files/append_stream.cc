@@ -18,7 +18,7 @@ constexpr Duration kSplitWait = 500ms;
 
 void AppendStream::add(std::string bytes, std::optional<ThreadId> split_by) {
   if (bytes.empty()) return;
-  end_ = std::max(end_, idle() ? view_.record().size : 0) + bytes.size();
+  end_ = std::max(end_, idle() ? view_.size() : 0) + bytes.size();
   added_ += bytes.size();
   const std::uint64_t record_max = std::min(kRecordBytesMax, services_.connection.chunk_size() / 4);
   // A first part begins a record, so that the writes before it need not wait, and the rest fits.

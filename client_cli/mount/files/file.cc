@@ -49,6 +49,11 @@ std::uint64_t File::size() const {
                    indexed_writes_.size_min(failures_)});
 }
 
+Task<> File::measure() {
+  co_await view_.update();
+  co_await view_.measure(size());
+}
+
 void File::show_in(InodeRecord& record) const {
   record.size = size();
   record.holes = dirty_.empty() && chunks_.sent_end() == 0 ? std::max(record.holes, view_.holes()) : 0;
@@ -378,9 +383,11 @@ Task<typename Ask::Reply> File::change_at_master(Ask ask, std::string what) {
 Task<> File::truncate(std::uint64_t size) {
   co_await save_data();
   co_await view_.update();
-  co_await wait_for_lease();
   const InodeRecord& record = view_.record();
-  if (size == record.size && (record.chunks == 0 || record.pack.value != 0)) co_return;
+  const auto changes_nothing = [&] { return size == record.size && (record.chunks == 0 || record.pack.value != 0); };
+  if (changes_nothing()) co_await view_.refresh();  // the event about another client's write may be on its way
+  co_await wait_for_lease();
+  if (changes_nothing()) co_return;
   incomplete_ = true;
   node_.pages.reset();
   view_.forget_size();

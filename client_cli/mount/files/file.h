@@ -34,6 +34,8 @@ class File {
   WalIndex& wal_index() { return wal_index_; }
   IndexedWrites& indexed_writes() { return indexed_writes_; }
   std::uint64_t size() const;
+  // Lets size() include the unsynced writes of other clients.
+  Task<> measure();
   // Adds the changes that the master does not have yet.
   void show_in(InodeRecord& record) const;
 

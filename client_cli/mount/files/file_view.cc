@@ -72,7 +72,7 @@ void FileView::forget_layouts() {
   ++generation_;
 }
 
-Task<> FileView::measure() {
+Task<> FileView::measure(std::uint64_t known) {
   Connection& connection = services_.connection;
   if (!may_grow_unseen() || connection.now() < measure_due_) co_return;
   const std::uint64_t truncations = truncations_;
@@ -87,7 +87,7 @@ Task<> FileView::measure() {
   if (truncations != truncations_) co_return;
   measure_due_ = due;
   measured_hole_ = record().appends ? 0 : stored->hole;
-  if (map_.shown_size(stored->size) <= size()) co_return;
+  if (map_.shown_size(stored->size) <= std::max(size(), known)) co_return;
   measured_size_ = map_.shown_size(stored->size);
   forget_layouts();
 }

@@ -52,7 +52,8 @@ class FileView {
   // The master learns of another client's unsynced bytes only after up to a minute. measure() asks the last chunk, if
   // the file may have such bytes and the previous answer is older than a second.
   bool may_grow_unseen() const { return record().chunks > 0 && record().pack.value == 0 && !record().read_only; }
-  Task<> measure();
+  // It ignores an answer of up to `known`, so that this mount's own writes do not cost it the cached layouts.
+  Task<> measure(std::uint64_t known = 0);
   // The same without relying on the previous answer.
   Task<> measure_now() {
     measure_due_ = {};

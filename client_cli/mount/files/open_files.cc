@@ -43,6 +43,12 @@ OpenFiles::Shared::~Shared() {
   nodes.forget(node.id, 1);
 }
 
+// A handle that may write can still be a reader: logrotate copies a log through it, and then truncates the log.
+bool OpenFiles::Shared::needs_measuring() {
+  if (!file.view().may_grow_unseen()) return false;
+  return node.record.appends || had_other_writer ? handles > writing : handles > 0 && writers == 0;
+}
+
 Result<> OpenFiles::Shared::check_mappings() {
   if (!mapped_writes.may_be_lost(file.failures()) || file.wal_index().is_attached()) return {};
   return fail(Code::io_error, "a write to this mapped file has failed; unmap and close the file first");
@@ -95,6 +101,7 @@ bool OpenFiles::release(HandleId id) {
   if (found == handles_.end()) return false;
   const std::shared_ptr<Shared> shared = found->second->shared;
   --shared->handles;
+  found->second->set_writing(false);
   shared->unconfirmed.note_reported(id);
   if (found->second->writes) --shared->writers;
   if (found->second->writes) shared->mapped_writes.note_released(found->second->failures);

@@ -23,8 +23,8 @@ class OpenFiles {
     Shared(const Shared&) = delete;
     Shared& operator=(const Shared&) = delete;
     ~Shared();
-    // Whether the size must be asked of the chunkservers. A mount that writes to the file has no use for that.
-    bool needs_measuring() { return writers == 0 && handles > 0 && file.view().may_grow_unseen(); }
+    // Whether the size must be asked of the chunkservers. A handle that is writing does not wait for that.
+    bool needs_measuring();
     // Fails while a handle is open whose mapping may have lost a write. All handles share the kernel's pages, so a read
     // by any of them would put the older bytes into that mapping.
     Result<> check_mappings();
@@ -44,10 +44,12 @@ class OpenFiles {
     InodeId database, wal;  // if this file is their WAL index
     std::size_t handles = 0, writers = 0;
     std::size_t authors = 0;         // the handles that have written, other than by appending
+    std::size_t writing = 0;         // the handles that have written since their last read
     std::size_t unseen_changes = 0;  // by other clients, after which KernelSizes has yet to look
     std::uint64_t last_write = 0;    // a value of Services::writes
     std::uint64_t accepted_writes = 0;
     bool changed_elsewhere = false;
+    bool had_other_writer = false;  // when this mount opened it
     bool has_appended = false;
     bool keeping = false;
     bool hides_set_id = false;
@@ -59,7 +61,8 @@ class OpenFiles {
     bool writes = false;
     std::uint64_t failures = 0;  // of the file, before it was opened
     client::RangeReader reader;
-    bool is_author = false;
+    bool is_author = false, is_writing = false;
+    void set_writing(bool now) { shared->writing = shared->writing - std::exchange(is_writing, now) + now; }
     void note_write() { shared->authors += std::exchange(is_author, true) ? 0 : 1; }
     Result<> check() const;
   };
