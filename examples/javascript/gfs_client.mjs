@@ -227,6 +227,7 @@ export class Client {
       maxMessageSize: FRAME_MAX,
       heartbeatInterval: 2000, // detects a dead publisher, and connects again
       heartbeatTimeout: 6000,
+      receiveHighWaterMark: 0, // libzmq aborts the process if a heartbeat times out while the receive queue is full
       ...this.keys?.options(this.master),
     });
     try {
