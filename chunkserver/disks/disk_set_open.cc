@@ -30,7 +30,9 @@ Task<> DiskSet::open(Identity identity, Random& random) {
     Slot slot;
     slot.given.name = one.name;
     slot.id = one.disk;
-    slot.missing = "no --data names it: if its disk will not come back, start once with --forget-disk";
+    slot.missing =
+        "no --data names it: add it to the data setting, or start once with --forget-disk if its disk will not come "
+        "back";
     log::warn("disk_failed", {{"directory", one.name}, {"disk", one.disk}, {"reason", slot.missing}});
     slots_.push_back(std::move(slot));
   }

@@ -172,11 +172,17 @@ class HealthFindings {
         add(one, "GFS_DISKS_BAD",
             fmt::format("has a {} disk, {}", disk.state == bus::DiskState::read_only ? "read-only" : "failed",
                         disk.name),
-            "Replace the disk. " + info);
+            advice_on_disk(disk) + info);
       }
       if (one.state == "up" && disk.state == bus::DiskState::slow)
         add(one, "GFS_DISKS_SLOW", "has a slow disk, " + disk.name, info);
     }
+  }
+
+  // A disk without I/O errors is probably intact, and the server could only not find it or write to it.
+  static std::string advice_on_disk(const bus::DiskInfo& disk) {
+    if (disk.errors > 0) return "Replace the disk. ";
+    return "Check that the disk is mounted, writable and listed in the data setting. ";
   }
 
   void look_at_foreign(const HealthFacts::Chunkserver& one, const bus::DiskInfo& disk) {

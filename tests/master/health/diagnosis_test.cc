@@ -106,6 +106,14 @@ TEST_F(DiagnosisTest, AnOutageDoesNotHideAnotherCause) {
   EXPECT_TRUE(summary().starts_with("too few servers have space"));
 }
 
+TEST_F(DiagnosisTest, OnlyADiskWithErrorsIsToBeReplaced) {
+  facts.servers[1].disks = {{.name = "/mnt/ssd", .state = bus::DiskState::failed}};
+  raise({"GFS_DISKS_BAD"});
+  EXPECT_TRUE(diagnose(facts).advice.starts_with("Check that the disk is mounted"));
+  facts.servers[1].disks[0].errors = 1;
+  EXPECT_TRUE(diagnose(facts).advice.starts_with("Replace the disk"));
+}
+
 TEST_F(DiagnosisTest, AServerThatSaysWhyItIsDownIsNotSentToThePowerCable) {
   stop_server(0);
   stop_server(2);
