@@ -1,5 +1,10 @@
 #include "master/deletion/deletion_warnings.h"
 
+#include <optional>
+#include <set>
+
+#include "base/fetch_names.h"
+
 namespace gfs::master {
 
 namespace {
@@ -24,15 +29,31 @@ std::string describe_loss(const DeletionRecords::Subject& subject, const Deletio
                      subject.kind == missed_by_mirror ? "mirror" : "consumer group", subject.reader);
 }
 
+// Follows the renames of the directories above. Under another name of their own, the versions are ordinary files. The
+// recorded path finds a directory that was restored from a snapshot, which is a copy.
+std::optional<std::string> path_of_kept_versions(const Namespace& names, const DeletionRecords::Subject& subject) {
+  if (names.inode(subject.directory) != nullptr && is_live(names, subject.directory) &&
+      entry_name(names, subject.directory) == kFetchKeptName)
+    return names.path_of(subject.directory);
+  if (names.find(subject.path)) return subject.path;
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::vector<DeletionWarning> recent_losses(const MasterState& state, WallMs now) {
   std::vector<DeletionWarning> warnings;
-  for (const auto& [subject, loss] : state.deletions().losses()) {
-    const bool is_gone = subject.kind == DeletionRecords::Kind::kept_by_fetch && !state.names().find(subject.path);
-    if (DeletionRecords::is_reported(subject, loss, now) && !is_gone)
-      warnings.push_back(
-          {std::string(DeletionRecords::health_code(subject.kind)), describe_loss(subject, loss), subject.path});
+  std::set<std::string> kept;
+  for (const auto& [recorded, loss] : state.deletions().losses()) {
+    if (!DeletionRecords::is_reported(recorded, loss, now)) continue;
+    DeletionRecords::Subject subject = recorded;
+    if (subject.kind == DeletionRecords::Kind::kept_by_fetch) {
+      const std::optional<std::string> path = path_of_kept_versions(state.names(), subject);
+      if (!path || !kept.insert(*path).second) continue;
+      subject.path = *path;
+    }
+    warnings.push_back(
+        {std::string(DeletionRecords::health_code(subject.kind)), describe_loss(subject, loss), subject.path});
   }
   return warnings;
 }

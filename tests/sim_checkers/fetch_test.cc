@@ -158,6 +158,10 @@ TEST_F(FetchTest, AReplacedVersionIsKeptAndNamedByHealth) {
   EXPECT_TRUE(health().contains("GFS_FILES_IN_DOUBT a fetch has kept other versions of files in /d/.gfs-fetch.kept"));
   copy_to("next");
   EXPECT_FALSE(std::filesystem::exists(disks + "/next/.gfs-fetch.kept"));
+  run(filesystem->rename("/d", "/moved"));
+  EXPECT_TRUE(health().contains("files in /moved/.gfs-fetch.kept"));
+  run(filesystem->remove("/moved/.gfs-fetch.kept", true));
+  EXPECT_FALSE(health().contains(".gfs-fetch.kept"));
 }
 
 TEST_F(FetchTest, ACopyThatLosesIsKeptOnce) {

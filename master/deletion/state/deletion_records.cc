@@ -86,6 +86,17 @@ DeletionRecords::Loss& DeletionRecords::loss_of(Subject subject, WallMs now) {
   return loss;
 }
 
+void DeletionRecords::note_kept_versions(const Namespace& names, std::string path, WallMs now) {
+  const InodeId directory = names.find(path).value_or(InodeId{});
+  std::erase_if(losses_, [&](const auto& one) {
+    const Subject& subject = one.first;
+    if (subject.directory.value == 0) return false;
+    const bool is_purged = names.inode(subject.directory) == nullptr;
+    return subject.directory == directory || (is_purged && (subject.path == path || !names.find(subject.path)));
+  });
+  note_loss({.kind = Kind::kept_by_fetch, .path = std::move(path), .directory = directory}, 1, now);
+}
+
 void DeletionRecords::dismiss(std::string_view code) {
   std::erase_if(losses_, [code](const auto& one) { return health_code(one.first.kind) == code; });
 }
@@ -105,6 +116,7 @@ std::string DeletionRecords::freeze() const {
     put_text(piece, subject.path);
     put_text(piece, subject.reader);
     put_all(loss.time, loss.files, loss.files_before);
+    if (subject.kind == Kind::kept_by_fetch) put_all(subject.directory.value);
   }
   return piece;
 }
@@ -117,9 +129,11 @@ Result<> DeletionRecords::load(std::string_view piece) {
     area = {time(), in.u64(), in.u64(), in.u64(), time(), in.u64(), in.u64(), in.u64(), time(), in.u64()};
   }
   while (!in.failed() && !in.done()) {
-    const Subject subject{static_cast<Kind>(in.u8()), std::string(in.text()), std::string(in.text())};
+    Subject subject{static_cast<Kind>(in.u8()), std::string(in.text()), std::string(in.text())};
     if (subject.kind > Kind::kept_by_fetch) return fail(Code::malformed, "a record of a loss has an unknown kind");
-    losses_[subject] = {time(), in.u64(), in.u64()};
+    const Loss loss{time(), in.u64(), in.u64()};
+    if (subject.kind == Kind::kept_by_fetch) subject.directory = InodeId{in.u64()};
+    losses_[subject] = loss;
   }
   if (in.failed()) return fail(Code::malformed, "the records of deletions are cut off");
   return {};

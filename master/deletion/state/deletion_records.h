@@ -34,6 +34,7 @@ class DeletionRecords {
     Kind kind{};
     std::string path;
     std::string reader = {};  // the mirror or the group
+    InodeId directory = {};   // of kept versions, whose `path` is outdated after a rename
     auto operator<=>(const Subject&) const = default;
   };
   struct Loss {
@@ -56,6 +57,8 @@ class DeletionRecords {
   std::uint64_t turnover(const std::string& path, std::uint64_t bytes, WallMs now) const;
 
   void note_loss(Subject subject, std::uint64_t files, WallMs now) { loss_of(std::move(subject), now).files += files; }
+  // Also forgets the directories that have been purged, so that they do not use up the records.
+  void note_kept_versions(const Namespace& names, std::string path, WallMs now);
   const std::map<Subject, Loss>& losses() const { return losses_; }
   // An operator has seen the losses with this code.
   void dismiss(std::string_view code);

@@ -66,7 +66,7 @@ Decision apply_op(StateUpdate& update, const MakeDirectoryOp& op) {
   const std::size_t kept = op.path.find(fmt::format("/{}/", kFetchKeptName));
   if (kept != std::string::npos && update.tables.level >= kLevelOfKeptVersions) {
     const std::string path = op.path.substr(0, kept + 1 + kFetchKeptName.size());
-    update.tables.deletions.note_loss({DeletionRecords::Kind::kept_by_fetch, path}, 1, update.now);
+    update.tables.deletions.note_kept_versions(update.names, path, update.now);
   }
   Decision decision;
   decision.info = update.state.info(*made, {});
