@@ -45,6 +45,8 @@ namespace {
 
 constexpr std::string_view kNoKey = "create a new token with `gfs-cli key invite` (see docs/operations/security.md)";
 
+constexpr Duration kAdminWaitAtStop = 10s;  // enough for an election
+
 char** given_arguments = nullptr;
 
 std::string_view advice_for(Code code) {
@@ -285,6 +287,8 @@ Result<std::optional<bus::KeyFile>> find_key(const Options& options, Settings& s
     Result<bus::AdminKey> made = make_admin(path, (*key)->cluster, (*key)->masters, (*key)->version);
     if (!made) return fail(std::move(made));
     settings.new_admin = true;
+    log::info("admin_key_pending",
+              {{"file", path}, {"why", "it becomes valid when this process has reached a leader"}});
   }
   const Result<bus::KeyFile> admin = bus::KeyFile::load(path);
   if (admin) settings.first_admin = admin->pair.key;
@@ -312,6 +316,42 @@ void wait_for_disk_and_address(const Options& options) {
   if (is_supervised() || has_daemon_data(options.data)) bus::wait_for_addresses({options.listen, options.http});
 }
 
+Task<std::unique_ptr<DiskLock>> lock_directory(Disk& disk) { co_return co_await disk.lock("LOCK"); }
+
+// Takes the directory's lock early if this start overwrites key files, which a running master must keep.
+Result<> prepare_directory(EventLoop& loop, Disk& disk, const Options& options, Settings& settings) {
+  std::error_code unknown;
+  if (!settings.restore && !(options.new_admin && is_master_directory(options.data, unknown))) return {};
+  Result<std::unique_ptr<DiskLock>> lock = loop.run(settings.restore ? lock_restorable(disk) : lock_directory(disk));
+  if (!lock) return fail(std::move(lock));
+  settings.lock = std::move(*lock);
+  return settings.restore ? restore_key(options, settings) : Result<>();
+}
+
+Task<> wait_for_new_admin(Executor& executor, const Master& master) {
+  for (const Instant end = executor.now() + kAdminWaitAtStop; master.is_new_admin_pending() && executor.now() < end;)
+    co_await executor.sleep(10ms);
+}
+
+int complain_of_pending_admin(const Options& options) {
+  return gfs::complain("gfs-master", options.data + "/admin.key may not be valid",
+                       Error{Code::unavailable, "no leader has confirmed the new key", {}},
+                       "start again with --new-admin while a majority of the masters is running");
+}
+
+// Only this process can register the key of --new-admin, so it does that first.
+int stop_master(EventLoop& loop, Master& master, const Options& options) {
+  log::info("stopping");
+  if (master.is_new_admin_pending()) (void)loop.run(wait_for_new_admin(loop, master));
+  const bool is_pending = master.is_new_admin_pending();
+  Result<> stopped = loop.run(master.stop());
+  if (is_pending) return complain_of_pending_admin(options);
+  if (!stopped && (stop_signals() < 2 || stopped.error().code == Code::io_error))
+    return complain("did not stop cleanly", stopped.error());
+  log::info("stopped");
+  return 0;
+}
+
 int run(const Options& options, Settings settings) {
   EventLoop loop;
   LocalBackupDisk backup_disk;  // its destructor waits for the disk, so the ports must be free by then
@@ -326,13 +366,8 @@ int run(const Options& options, Settings settings) {
   Result<std::unique_ptr<PosixDisk>> disk = PosixDisk::open(options.data, loop, for_disk);
   if (!disk && disk.error().code == Code::not_found) disk.error().code = Code::not_formatted;
   if (!disk) return complain("cannot open " + options.data, disk.error());
-  if (settings.restore) {
-    Result<std::unique_ptr<DiskLock>> lock = loop.run(lock_restorable(**disk));
-    if (!lock) return complain("cannot restore into " + options.data, lock.error());
-    settings.lock = std::move(*lock);
-    const Result<> ready = restore_key(options, settings);
-    if (!ready) return complain("cannot restore into " + options.data, ready.error());
-  }
+  if (const Result<> ready = prepare_directory(loop, **disk, options, settings); !ready)
+    return complain((settings.restore ? "cannot restore into " : "cannot start in ") + options.data, ready.error());
   Result<std::optional<bus::KeyFile>> key = find_key(options, settings);
   if (!key) remove_restored_keys(options);
   if (!key)
@@ -367,7 +402,7 @@ int run(const Options& options, Settings settings) {
   Master master(loop, random, bus, **disk, std::move(settings), &gossip);
   Result<> started = loop.run(master.start());
   if (!started) remove_restored_keys(options);
-  if (!started && stop_signals() > 0) return 0;
+  if (!started && stop_signals() > 0) return master.is_new_admin_pending() ? complain_of_pending_admin(options) : 0;
   if (!started) return complain("cannot start in " + options.data, started.error());
   own.watch_files(loop);
   monitor.add_pool((*disk)->buffers());
@@ -388,12 +423,7 @@ int run(const Options& options, Settings settings) {
   Result<Error> fatal = loop.run(wait(died));
   if (fatal) return complain("cannot continue in " + options.data, *fatal);
   reporter.stop();
-  log::info("stopping");
-  Result<> stopped = loop.run(master.stop());
-  if (!stopped && (stop_signals() < 2 || stopped.error().code == Code::io_error))
-    return complain("did not stop cleanly", stopped.error());
-  log::info("stopped");
-  return 0;
+  return stop_master(loop, master, options);
 }
 
 void warn_of_doubtful_settings(const Options& options) {

@@ -169,12 +169,11 @@ void Master::Parts::lead(bool leads) {
 // A checkpoint of another master has come, and takes the place of this one's log.
 Task<> Master::Parts::reopen() {
   leadership.reset();
-  const bool admin_pending = !replica->keys.new_admin().nil();
+  settings.new_admin = !replica->keys.new_admin().nil();
   co_await replica->stop();
   replica.reset();
   // These are for one start only.
   settings.format = settings.recover_alone = false;
-  settings.new_admin = admin_pending;
   settings.adopt_epoch.reset();
   settings.restore.reset();
   Result<> opened = co_await open().outcome();
@@ -303,6 +302,9 @@ Result<> Master::ready() const {
 Task<> Master::start() { return parts_->start(); }
 Task<> Master::stop() { return parts_->stop(); }
 bus::ListenAt Master::listening() const { return parts_->listening; }
+bool Master::is_new_admin_pending() const {
+  return parts_->replica ? !parts_->replica->keys.new_admin().nil() : parts_->settings.new_admin;
+}
 bool Master::leads() const { return parts_->leadership != nullptr; }
 
 }  // namespace gfs::master

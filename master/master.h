@@ -116,6 +116,8 @@ class Master {
 
   bus::ListenAt listening() const;  // after start()
   bool leads() const;
+  // Whether the key of Settings::new_admin has yet to reach the log.
+  bool is_new_admin_pending() const;
 
   // For monitoring. The cluster's figures are only there while this master leads.
   Task<> observe(Sheet& sheet);

@@ -21,6 +21,8 @@ class Masters(ClusterTest):
         for master in (leader, next(master for master in cluster.masters if master is not leader)):
             master.kill(signal.SIGTERM)
             master.start(["--new-admin"]).wait_ready()
+            master.kill(signal.SIGTERM)  # it registers the key before it stops
+            master.start().wait_ready()
             admin = User(self, f"{master.directory}/admin.key")
             wait_for(f"the key of {master.name} to work", lambda: admin.attempt("key", "ls", seconds=3).returncode == 0)
             cluster.wait_voters(3)
