@@ -24,11 +24,12 @@ Result<int> run_gc_status(Session& session, const Arguments&) {
   Result<Status> status = session.run<Status>(ask);
   if (!status) return fail(std::move(status));
   const bool human = out.to_terminal();
-  std::uint64_t refused = 0;
+  std::uint64_t refused = 0, most_refused = 0;  // the permission is for each server
   const ServerNames names(session);
   Table table({"SERVER", "ADDRESS", ">QUARANTINED", ">BYTES", ">OLDEST", ">GARBAGE", ">REFUSED", ">UNKNOWN"});
   for (const Server& server : status->servers) {
     refused += server.refused;
+    most_refused = std::max<std::uint64_t>(most_refused, server.refused);
     if (out.json()) {
       out.object(as_json(server));
       continue;
@@ -45,7 +46,7 @@ Result<int> run_gc_status(Session& session, const Arguments&) {
     out.note(
         fmt::format("{} replicas wait for permission: more than the servers quarantine automatically in an hour. If so "
                     "much was really deleted: gc allow all --up-to {}",
-                    refused, refused));
+                    refused, most_refused));
   }
   return kOk;
 }
