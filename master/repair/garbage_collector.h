@@ -56,6 +56,7 @@ class GarbageCollector {
   Task<bus::PurgeQuarantine::Reply> purge(bus::PurgeQuarantine ask, bus::Caller caller);
 
   GarbageTally& tally() { return tally_; }
+  const GarbageTally& tally() const { return tally_; }
   // Why nothing is collected now. Empty: garbage is collected.
   std::string held_back() const;
   // The sum over all servers; `refused` and `deleted` only of those that are up.

@@ -26,7 +26,11 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
     const SpaceAccount account = server.account();
     const FreeSpace& disk = space.space();
     const std::uint64_t wanted = disk.capacity == 0 ? 0 : disk.less(disk.free).due_from_trash() + expected;
-    due.emplace_back(wanted - std::min(wanted, account.without_quarantine()), id);
+    const std::uint64_t missing = wanted - std::min(wanted, account.without_quarantine());
+    // So is garbage, which may wait for readers. Some garbage stays, so a server in its reserve does not count on it.
+    const std::uint64_t coming = account.garbage - std::min(account.garbage, server.refused_garbage_bytes);
+    const bool can_wait = coming >= missing && !space.full() && !space.nearly_full();
+    due.emplace_back(can_wait ? 0 : missing, id);
   }
   if (due.size() < needed || due.empty()) return all;  // too few servers are up, so free space would not help
   all.no_chunk_fits = fits < needed;

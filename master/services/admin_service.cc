@@ -86,6 +86,14 @@ ClusterSpace AdminService::space(std::uint64_t expected) const {
   // While servers refuse to put garbage away, more of it frees nothing there. The others may be enough.
   if (collector_.count_willing() < needed) space.due_from_trash = 0;
   std::erase_if(space.due_for_replicas, [this](const auto& one) { return !collector_.is_willing(one.first); });
+  // A new leader first learns whether the garbage covers the shortage.
+  const auto is_unlisted = [this](const auto& one) {
+    return servers_.up(one.first, now()) && !collector_.tally().has_figures(one.first);
+  };
+  if (space.full + space.nearly_full == 0 && std::ranges::any_of(servers_.all(), is_unlisted)) {
+    space.due_from_trash = 0;
+    space.due_for_replicas.clear();
+  }
   return space;
 }
 

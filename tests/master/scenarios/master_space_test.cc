@@ -216,6 +216,23 @@ TEST_F(SpaceTest, TheTrashGivesWayWhileOneServerOfThreeRefusesGarbage) {
   EXPECT_EQ(trash(), 1u) << "it would free nothing";
 }
 
+TEST_F(SpaceTest, ANewLeaderKeepsTheTrashIfGarbageCoversTheShortage) {
+  start_servers(3);
+  for (const std::string path : {"/trashed", "/gone"}) {
+    const InodeId file = make_file(path);
+    ASSERT_TRUE(locate(file) && call(bus::SetSize{file, 60 * kMiB}));
+    for (const auto& one : servers) one->held.back().length = 60 * kMiB;
+    ASSERT_TRUE(call(bus::Remove{path, false, path == "/gone"}));
+  }
+  world.clock.run_for(1min);
+  for (const auto& one : servers) one->free = 80 * kGiB - 10 * kMiB;
+  restart_master();
+  world.clock.run_for(20s);
+  EXPECT_EQ(trash(), 1U);
+  set_free(40 * kGiB);
+  EXPECT_TRUE(wait([&] { return trash() == 0; }, 30s));
+}
+
 TEST_F(SpaceTest, RefusedTinyGarbageDoesNotStopThePurgeOfTheTrash) {
   settings.collect_after = 10s;
   restart_master();
