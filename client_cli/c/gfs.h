@@ -377,7 +377,8 @@ GFS_API void gfs_stop(gfs_stream* stream);
  * the cluster is available again. For a live event, this function does nothing. */
 GFS_API int gfs_done(gfs_stream* stream, const gfs_message* message);
 /* Reports that a consumed record has failed. It is redelivered after one second, or for gfs_consume_with() after the
- * growing delay. After its last attempt, the record is appended to the dead-letter file instead, exactly once. */
+ * growing delay. After its last attempt, the record is appended to the dead-letter file instead, exactly once. If
+ * `message` is NULL, this reports that the worker itself has failed, and gfs_close() must follow. */
 GFS_API int gfs_again(gfs_stream* stream, const gfs_message* message);
 /* Like gfs_again(), with a delay of at most a day that the caller chooses. */
 GFS_API int gfs_again_after(gfs_stream* stream, const gfs_message* message, uint32_t delay_ms);
@@ -387,7 +388,9 @@ GFS_API int gfs_flush(gfs_stream* stream);
  * it returns 0 before you poll. Never read from the descriptor. */
 GFS_API int gfs_fd(gfs_stream* stream);
 /* Closes the stream. Records that were delivered but not acknowledged with gfs_done() are redelivered to the group. No
- * other thread may be using the stream; call gfs_wake() first if one is blocked in gfs_next(). */
+ * other thread may be using the stream; call gfs_wake() first if one is blocked in gfs_next(). Unless gfs_stop() was
+ * called, health counts a worker as dead if it closes with such records, directly after an error of gfs_next(), or
+ * after gfs_again() with NULL. */
 GFS_API void gfs_close(gfs_stream* stream);
 
 /* ---- Cursors and consumer groups. Functions that return a list return its length, and set their last argument. */

@@ -19,6 +19,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <exception>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -195,7 +196,7 @@ auto list_of(List list, Convert convert) {
 
 class Stream {
  public:
-  explicit Stream(gfs_stream* stream) : stream_(check(stream)) {}
+  explicit Stream(gfs_stream* stream) : stream_(check(stream), Close{std::uncaught_exceptions()}) {}
 
   // Waits for the next message, indefinitely if `wait` is negative. Returns nullopt on timeout, after wake() or
   // stop(), and at the end of a stream with GFS_TO_END.
@@ -244,7 +245,11 @@ class Stream {
 
  private:
   struct Close {
-    void operator()(gfs_stream* stream) const { gfs_close(stream); }
+    int exceptions = 0;  // that were in flight when the stream was opened
+    void operator()(gfs_stream* stream) const {
+      if (std::uncaught_exceptions() > exceptions) gfs_again(stream, nullptr);  // the worker has failed
+      gfs_close(stream);
+    }
   };
   static gfs_message name(const Message& message) {
     gfs_message out{};

@@ -188,6 +188,9 @@ class QueueSource final : public Source {
   }
   void stop() override { feed_.stop(); }
   Task<> flush() override { return feed_.report(); }
+  void note_unstopped_close(bool has_failed) override {
+    if (has_failed || !jobs_.empty()) feed_.note_failure();
+  }
   Task<> leave() override {
     for (auto& [id, job] : jobs_) job.again();  // the application has received these jobs
     jobs_.clear();

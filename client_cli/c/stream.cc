@@ -39,10 +39,11 @@ struct Pump {
   ~Pump() { loop.unwatch(stop_watch); }
 
   // Fetches no more messages, and releases those that the application has not taken.
-  void stop() {
+  void stop(bool has_failed = false) {
     tasks.cancel();
     const std::uint64_t left_over = mailbox.oldest();
     if (left_over != 0 && mailbox.recall(left_over)) source->untaken(left_over);
+    if (!mailbox.is_stopped()) source->note_unstopped_close(has_failed);
     source->stop();
     mailbox.end(c::end_of_stream());
   }
@@ -97,6 +98,8 @@ struct gfs_stream {
   c::Mailbox mailbox;
   Pump* pump = nullptr;  // created and destroyed on the client's thread
   c::HandleUses uses;
+  std::atomic<bool> has_failed = false;  // as reported by the application
+  std::atomic<bool> gave_error = false;  // in the last gfs_next()
 };
 
 namespace {
@@ -125,7 +128,7 @@ gfs_stream* open(const gfs_call& call) {
 Task<> leave(Filesystem& filesystem, gfs_stream* stream) {
   co_await stream->uses.ended();
   const std::unique_ptr<Pump> pump(std::exchange(stream->pump, nullptr));
-  pump->stop();
+  pump->stop(stream->has_failed || stream->gave_error);
   const Instant until =
       filesystem.executor().now() + (filesystem.parts().appends.all_synced() ? kLeaveTime : kLeaveTimeWithSync);
   Task<> left = with_deadline(filesystem.executor(), until, "leaving a stream", pump->source->leave());
@@ -171,6 +174,7 @@ int gfs_next(gfs_stream* stream, gfs_message* message, int wait_ms) {
     const Result<> here = stream->core->check_use();
     if (!here) return c::note(Error(here.error()));
     std::optional<Result<c::Message>> next = stream->mailbox.take(wait_ms, [stream] { stream->ask(); });
+    stream->gave_error = next && !*next;
     if (!next) return 0;
     if (!*next) return c::note(std::move(*next).error());
     last = std::move(**next);
@@ -192,6 +196,10 @@ int gfs_done(gfs_stream* stream, const gfs_message* message) {
 }
 
 int gfs_again(gfs_stream* stream, const gfs_message* message) {
+  if (message == nullptr) {
+    stream->has_failed = true;
+    return 0;
+  }
   return c::run_for_code({.on = stream, .offset = message->id, .what = GFS_CALL_AGAIN});
 }
 

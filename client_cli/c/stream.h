@@ -56,6 +56,8 @@ class Source {
   virtual void stop() {}
   // Completes when the cluster has recorded all acknowledgements.
   virtual Task<> flush() { co_return; }
+  // The application closes the stream without having stopped it. `has_failed`: an error is the reason.
+  virtual void note_unstopped_close(bool /*has_failed*/) {}
   // Called before the source is destroyed.
   virtual Task<> leave() { co_return; }
 };
@@ -99,6 +101,7 @@ class Mailbox {
   // From now on take() returns the end of the stream. This is async-signal-safe, so it cannot wake the callers that are
   // waiting. It makes stop_descriptor() readable instead, and the client's thread then calls end().
   void stop();
+  bool is_stopped() const { return stopped_; }
   // has_room() tells whether more messages can be prefetched, and is_asked() whether the application wants a message.
   bool has_room() const;
   bool is_asked() const;

@@ -90,6 +90,10 @@ Task<> JobFeed::maintain_leases() {
   }
 }
 
+void JobFeed::note_failure() {
+  if (consumer_ && !stopped_) consumer_->note_failure();
+}
+
 Task<> JobFeed::leave() {
   fetching_.emplace();
   give_back();

@@ -37,6 +37,8 @@ class JobFeed {
   Task<> report();
   // Releases all unsettled jobs to other consumers. Call it before destroying the feed, after cancelling other calls.
   Task<> leave();
+  // As JobSource::note_failure(). It has no effect after stop(), because the end was then intended.
+  void note_failure();
 
  private:
   Task<> fetch();

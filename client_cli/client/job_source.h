@@ -49,6 +49,8 @@ class JobSource {
   // Before the consumer ends: other consumers get at once what is neither acknowledged nor settled. Cancel other calls
   // first.
   virtual Task<> leave() = 0;
+  // The consumer is about to leave because of a failure, so health must not take that for a clean stop.
+  void note_failure() { has_failed_ = true; }
 
  protected:
   // The part of a request that acknowledges work.
@@ -81,7 +83,7 @@ class JobSource {
   Task<bool> wait_for_turn(InodeId inode, Duration longest);
   // From now on the master knows that this member runs, so it reports a member that vanishes. The group must exist.
   void announce_running(InodeId inode);
-  // Lets the master wake another member at once, and tells it that this one has ended cleanly. Errors are ignored.
+  // Lets the master wake another member at once, and tells it how this one has ended. Errors are ignored.
   Task<> announce_leaving(InodeId inode);
 
  private:
@@ -106,6 +108,7 @@ class JobSource {
   bool reporting_ = false;
   std::uint64_t losses_;  // of appends, as far as they are dealt with
   bool has_announced_ = false;
+  bool has_failed_ = false;
   TaskGroup announcing_;
   TaskGroup tasks_;
 };

@@ -547,6 +547,20 @@ class Calls(unittest.TestCase):
             client.remove(self.path)
             self.assertEqual(list(stream), [])
 
+    def test_an_exception_is_reported_as_a_failure_of_the_worker(self):
+        program = """if True:
+            import contextlib, gfs, sys
+            gfs.library.functions()["again"] = lambda stream, message: print(name, message)
+            for name, error in ("a", KeyboardInterrupt()), ("b", SystemExit(0)), ("c", SystemExit(1)), ("d", OSError()):
+                with contextlib.suppress(BaseException), gfs.Client().consume(sys.argv[1], "g"):
+                    raise error
+            name, queue = "uncaught", gfs.Client().consume(sys.argv[1], "g")
+            raise OSError()
+        """
+        output = run(python, "-uc", program, self.folder, check=False, LD_LIBRARY_PATH=str(LIBRARY))
+        reported = {line.split()[0] for line in output.splitlines() if line.endswith(" None")}
+        self.assertEqual(reported, {"c", "d", "uncaught"}, output)
+
     def test_queue(self):
         for i in range(4):
             client.append(self.path, b"%d" % i)

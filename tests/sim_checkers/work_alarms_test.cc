@@ -256,6 +256,18 @@ TEST_F(WorkAlarms, OnlyAWorkerThatVanishesHasDied) {
   EXPECT_THAT(alerts_within(10min), ElementsAre("-group g on /b"));
 }
 
+TEST_F(WorkAlarms, AWorkerThatLeavesAfterAFailureHasDied) {
+  start_worker("/a");
+  feed->note_failure();
+  stop_worker();
+  start_worker("/b");
+  feed->note_failure();
+  stop_worker();
+  start_worker("/b");  // a restart covers the failure
+  stop_worker();
+  EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /a"));
+}
+
 TEST_F(WorkAlarms, ACleanStopCoversAnEarlierWorkerButNotAnotherOne) {
   start_worker("/a");
   start_worker("/a");  // the first one vanishes

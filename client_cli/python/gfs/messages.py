@@ -1,13 +1,16 @@
 """Records and events, and how they are taken from a stream of libgfs."""
 
 import asyncio
+import atexit
 import base64
 import ctypes
 import json
 import logging
 import os
 import select
+import sys
 import time
+import weakref
 from dataclasses import dataclass, field
 from typing import Any, Callable, Generic, TypeVar
 
@@ -72,6 +75,11 @@ def answer(come: "asyncio.Future[None]") -> None:
         come.set_result(None)
 
 
+def is_failure(error: BaseException | None) -> bool:
+    """Ctrl+C, a cancellation and an exit with status 0 are clean stops."""
+    return error.code not in (None, 0) if isinstance(error, SystemExit) else isinstance(error, Exception)
+
+
 class Readiness:
     """Waits for a stream to have something, or to be closed."""
 
@@ -115,6 +123,7 @@ class Inbox(Generic[Message]):
         self.ended = False  # the file was removed, the stream was stopped, or everything has been delivered
         self._make = make
         self._cut = False
+        inboxes.add(self)
 
     def use(self) -> Handle:
         handle = self.handle
@@ -125,7 +134,15 @@ class Inbox(Generic[Message]):
     def stop(self) -> None:
         functions()["stop"](self.handle)
 
-    def close(self) -> None:
+    def note_end(self, error: BaseException | None) -> None:
+        """Tell libgfs whether the stream is about to be closed because the program has failed."""
+        if not is_failure(error):
+            self.stop()
+        elif handle := self.handle:
+            functions()["again"](handle, None)
+
+    def close(self, error: BaseException | None) -> None:
+        self.note_end(error)
         handle, self.handle = self.handle, None
         if handle and handle.process == os.getpid():  # a forked child shares the pipe with its parent
             self.readiness.close()  # threads that wait leave now; the last one that holds the handle closes it
@@ -173,3 +190,15 @@ class Inbox(Generic[Message]):
             if not self.ended:
                 raise
         return None
+
+
+inboxes: "weakref.WeakSet[Inbox[Any]]" = weakref.WeakSet()
+
+
+@atexit.register
+def note_uncaught_exception() -> None:
+    """The interpreter closes the remaining streams later, when it has forgotten the exception."""
+    error = getattr(sys, "last_value", None)
+    is_interactive = hasattr(sys, "ps1")
+    for inbox in list(inboxes) if error is not None or is_interactive else []:
+        inbox.note_end(None if is_interactive else error)

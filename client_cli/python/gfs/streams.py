@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import functools
 import os
+import sys
 import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from types import TracebackType
@@ -70,6 +71,7 @@ class Stream(Generic[Message]):
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
                  trace: TracebackType | None) -> None:
+        self._inbox.note_end(error)
         self.close()
 
     def __iter__(self) -> "Stream[Message]":
@@ -126,7 +128,7 @@ class Stream(Generic[Message]):
         try:
             self._report()
         finally:
-            self._inbox.close()
+            self._inbox.close(sys.exc_info()[1])
 
     def fileno(self) -> int:
         """Return a descriptor for select() and event loops that is readable when a message is available. Call next(0)
@@ -169,6 +171,7 @@ class AsyncStream(Generic[Message]):
 
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None,
                         trace: TracebackType | None) -> None:
+        self._inbox.note_end(error)
         await self.close()
 
     def __aiter__(self) -> "AsyncStream[Message]":
@@ -212,7 +215,7 @@ class AsyncStream(Generic[Message]):
 
     async def close(self) -> None:
         """Close the stream. Unacknowledged records are redelivered to the group."""
-        self._inbox.close()
+        self._inbox.close(sys.exc_info()[1])
         await self._calls.close(Function.CLOSE)
 
     @property

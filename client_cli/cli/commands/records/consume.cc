@@ -38,7 +38,8 @@ Task<> report_ready(Service& service) {
 Task<> acknowledge(Consuming& consuming) { co_await consuming.consumer->acknowledge(); }
 
 // Other consumers get at once what was not printed. If the master is away they get it after the lease.
-Task<> leave(Consuming& consuming, Executor& executor) {
+Task<> leave(Consuming& consuming, Executor& executor, bool has_failed) {
+  if (has_failed) consuming.consumer->note_failure();
   const Instant until = executor.now() + 2s;
   Task<> left = with_deadline(executor, until, "give back records", consuming.consumer->leave());
   (void)co_await std::move(left).outcome();
@@ -169,8 +170,9 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
     (void)session.run_to_end<void>([&service](Filesystem&) { return report_ready(service); });
     done = consume(consuming, *count, arguments.has("length-prefixed"));
   }
+  const bool has_failed = !done && is_worker_failure(session, done.error());
   if (consuming.consumer)
-    (void)session.run_to_end<void>([&](Filesystem&) { return leave(consuming, session.executor()); });
+    (void)session.run_to_end<void>([&](Filesystem&) { return leave(consuming, session.executor(), has_failed); });
   if (done) return kOk;
   if (done.error().code == Code::cancelled) return kInterrupted;  // the usual end
   return fail(std::move(done));

@@ -43,6 +43,10 @@ bool awaits_master(const Error& error) {
   return error.code != Code::cancelled && client::master_may_recover(error.code);
 }
 
+bool is_worker_failure(Session& session, const Error& error) {
+  return error.code != Code::cancelled && !session.out().reader_left();
+}
+
 void JobWorkers::on_client(std::function<void()> call) {
   (void)session_.run_to_end<void>([call = std::move(call)](Filesystem&) -> Task<> {
     call();
@@ -80,6 +84,7 @@ Result<> JobWorkers::run() {
   } else {
     stop(std::move(opened).error());
   }
+  if (error_ && is_worker_failure(session_, *error_)) on_client([this] { feed_->note_failure(); });
   (void)session_.run_to_end<void>([this](Filesystem&) { return leave(feed_, session_.executor()); });
   if (interrupted()) return fail(Code::cancelled, "interrupted");
   if (error_) return fail(std::move(*error_));

@@ -32,6 +32,8 @@ struct JobOptions {
 
 // Whether a worker waits after this error, instead of exiting.
 bool awaits_master(const Error& error);
+// Whether health should report a consumer that ends with this error. A signal or a pipe into `head` is a clean stop.
+bool is_worker_failure(Session& session, const Error& error);
 
 class JobWorkers {
  public:
