@@ -88,7 +88,7 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_BALANCE_STOPPED", "an operator stopped rebalancing; run `rebalance start` to resume it"},
     HealthCode{
         "GFS_DISKS_BAD",
-        "some disks are missing or reject writes; find them and the reason with `server info`, and replace them"},
+        "some disks are missing or reject writes; `health detail` names them, and `server info` shows the reason"},
     HealthCode{"GFS_DISKS_SLOW",
                "some disks have become much slower, so new chunks are placed elsewhere; see `server info`"},
     HealthCode{"GFS_FEW_SERVERS", "fewer servers are up than the replica count requires; start or add chunkservers"},
