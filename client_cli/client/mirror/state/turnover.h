@@ -11,6 +11,7 @@
 #include <deque>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "base/encoding/hash64.h"
 #include "base/time.h"
