@@ -205,8 +205,6 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread, bool only_a
   const HandleId id = ++parts.last_handle;
   OpenFiles::Shared& shared = *parts.files.open(id, *found, writes).shared;
   shared.file.view().adopt(*reply);
-  const bool may_be_own = in_use && (shared.authors > 0 || shared.handles == 1);  // or its close is not announced yet
-  if (reply->writes.being_written && !may_be_own) shared.had_other_writer = true;
   const PagesVersion version{ContentVersion::of(found->record), reply->writes.revision};
   // The event about a change may still be on its way. The kernel's attributes may be older than the record, too.
   if (version.reported != shown || found->pages != version || shared.needs_measuring())

@@ -117,7 +117,7 @@ Task<std::uint64_t> Volume::copy_extents(RangeCopy range) {
   FileView& from = (co_await parts_->files.handle(range.source))->shared->file.view();
   const OpenFiles::Handle* target = co_await parts_->files.handle(range.target);
   File& to = target->shared->file;
-  if (target->shared->had_other_writer) co_await to.measure();  // the holes must replace its unsynced bytes too
+  co_await to.measure();  // the holes must also replace the unsynced bytes of other clients
   if (!from.takes_punches() && range.target_offset < to.size()) co_return 0;
   PageGuard pages(parts_->group, target->shared);
   const auto seek = [&](std::uint64_t at, bool hole, std::uint64_t end) -> Task<std::uint64_t> {

@@ -117,6 +117,16 @@ TEST_F(MountRanges, AWriterOpensAFileWithItsUnsyncedSize) {
   EXPECT_EQ(world.run(file->status(), 60s)->size, 4u);
 }
 
+TEST_F(MountRanges, AnEarlierWriterSeesTheUnsyncedSize) {
+  file = world.run(calls().open("file", Access::create_new), 60s).value();
+  ASSERT_TRUE(world.run(file->write(0, "own"), 60s));
+  ASSERT_TRUE(world.run(file->sync(), 60s));
+  const auto other = world.run(scene.client().open(in_cluster("file"), client::Filesystem::Open::write), 60s).value();
+  ASSERT_TRUE(world.run(other->write(3, Bytes::of(std::string("data"))), 60s));
+  world.run_for(2s);
+  EXPECT_EQ(world.run(file->status(), 60s)->size, 7u);
+}
+
 TEST_F(MountRanges, ATruncationDoesNotTrustTheCachedSize) {
   file = world.run(calls().open("file", Access::create_new), 60s).value();
   world.run_for(2s);

@@ -45,8 +45,7 @@ OpenFiles::Shared::~Shared() {
 
 // A handle that may write can still be a reader: logrotate copies a log through it, and then truncates the log.
 bool OpenFiles::Shared::needs_measuring() {
-  if (!file.view().may_grow_unseen()) return false;
-  return node.record.appends || had_other_writer ? handles > writing : handles > 0 && writers == 0;
+  return handles > 0 && (handles > writing || file.clean()) && file.view().may_grow_unseen();
 }
 
 Result<> OpenFiles::Shared::check_mappings() {

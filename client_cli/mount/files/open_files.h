@@ -23,7 +23,7 @@ class OpenFiles {
     Shared(const Shared&) = delete;
     Shared& operator=(const Shared&) = delete;
     ~Shared();
-    // Whether the size must be asked of the chunkservers. A handle that is writing does not wait for that.
+    // Whether the size must be asked of the chunkservers. Not during a plain upload, whose data would delay the answer.
     bool needs_measuring();
     // Fails while a handle is open whose mapping may have lost a write. All handles share the kernel's pages, so a read
     // by any of them would put the older bytes into that mapping.
@@ -49,7 +49,6 @@ class OpenFiles {
     std::uint64_t last_write = 0;    // a value of Services::writes
     std::uint64_t accepted_writes = 0;
     bool changed_elsewhere = false;
-    bool had_other_writer = false;  // when this mount opened it
     bool has_appended = false;
     bool keeping = false;
     bool hides_set_id = false;
