@@ -149,6 +149,7 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
     const Version permitted = co_await permit_writes(ask, handle);
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     co_await state_.mounts().check_holder(ask.holder);
+    co_await layout_.truncation.check_writable(ask.inode);
     // A snapshot may have taken the chunk from the file, or a mount may have stored the file in an open pack.
     const bool still_its = chunk && state_.chunks().at(ask.inode, ask.index) == handle && !chunk->shared();
     if (still_its && chunk->configuration.version == permitted && !layout_.activator.must_be_frozen(handle, *chunk)) {
@@ -220,6 +221,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForA
     const bool still_last = state_.chunks().end(ask.inode) == end && state_.chunks().at(ask.inode, end - 1) == last;
     if (!chunk || chunk->sealed || !still_last || layout_.activator.must_be_frozen(last, *chunk)) continue;
     co_await state_.mounts().check_holder(ask.holder);
+    co_await layout_.truncation.check_writable(ask.inode);
     bus::LocateForAppend::Reply reply;
     reply.layout = describe(*chunk, last, false);
     add_ticket(reply.layout, caller, true);
@@ -339,7 +341,7 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
   bus::Truncate cut{{}, ask.size};
   co_await state_.mounts().check_holder(ask.holder);
   co_await before_truncation(ask.inode, ask.size);
-  const Truncation::Target target{ask.inode, ask.nameless && state_.has_level(kLevelOfMounts), ask.holder};
+  const Truncation::Target target{ask.inode, ask.nameless && state_.has_level(kLevelOfMounts), ask.holder, ask.copy};
   bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), caller, target);
   info.path = path_for_caller(state_.names(), ask.inode, caller);
   info = co_await after_truncation(std::move(info));

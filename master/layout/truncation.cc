@@ -122,6 +122,22 @@ bool Truncation::may_cut(const Request& request, InodeId file) const {
   return request.ask.size == 0 || request.ask.size >= names.retention().begin(file);
 }
 
+// Shared chunks are frozen, and check_writable() keeps writers from getting others.
+Result<> Truncation::check_copy(const Request& request, InodeId file) {
+  const InodeId copy = request.target.copy;
+  if (copy.value == 0 || copied_.contains(file)) return {};
+  const auto first = static_cast<std::uint32_t>(request.ask.size / state_.chunk_size());
+  const bool is_resumed = request.chosen == file;
+  if (!is_resumed && state_.chunks().range(file, first, kChunksMax) != state_.chunks().range(copy, first, kChunksMax))
+    return fail(Code::conflict, "{} was written after it was copied", request.ask.path);
+  copied_.insert(file);
+  return {};
+}
+
+Result<> Truncation::check_writable(InodeId file) const {
+  return copied_.contains(file) ? fail(Code::unavailable, "file {} is being truncated", file) : Result<>();
+}
+
 Task<bool> Truncation::take_file(Request* request, Round* round) {
   const InodeId file = round->file;
   const std::uint64_t size = request->ask.size, rest = size % state_.chunk_size();
@@ -141,6 +157,7 @@ Task<bool> Truncation::take_file(Request* request, Round* round) {
       co_return false;
     }
   }
+  co_await check_copy(*request, file);
   round->op.inode = file;
   if (rest == 0) co_return true;
   const auto index = static_cast<std::uint32_t>(size / state_.chunk_size());

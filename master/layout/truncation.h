@@ -53,6 +53,7 @@ class Truncation {
     InodeId inode;
     bool nameless = false;
     bus::LockHolder holder;
+    InodeId copy = {};
   };
   Task<bus::FileInfo> truncate(bus::Truncate ask, bus::Caller caller, Target target);
   // Until the file has no unfinished cut. An interrupted truncation is completed if it has cut its chunk, and given up
@@ -63,6 +64,8 @@ class Truncation {
   // Until none of the files is being cut. unavailable: not before `until`.
   Task<> wait_for_cuts(std::vector<InodeId> files, Instant until);
   bool cuts(InodeId file) const { return cutting_.contains(file) || state_.cuts().find(file) != nullptr; }
+  // unavailable while the file must stay equal to the `copy` of its truncation.
+  Result<> check_writable(InodeId file) const;
   // bus::LocateForRead::Reply::truncation. It also changes with the truncations of a few other files.
   std::uint64_t last_begun(InodeId file) const {
     return cuts(file) ? bus::LocateForRead::Reply::kTruncating : last_begun_[file.value % last_begun_.size()];
@@ -86,7 +89,10 @@ class Truncation {
   class Cutting {
    public:
     Cutting(Truncation& owner, InodeId file);
-    ~Cutting() { owner_.cutting_.erase(file_); }
+    ~Cutting() {
+      owner_.cutting_.erase(file_);
+      owner_.copied_.erase(file_);
+    }
     Cutting(const Cutting&) = delete;
     Cutting& operator=(const Cutting&) = delete;
     InodeId file() const { return file_; }
@@ -103,6 +109,7 @@ class Truncation {
   struct Round;
   Result<> find_file(Request& request, Round& round) const;
   bool may_cut(const Request& request, InodeId file) const;
+  Result<> check_copy(const Request& request, InodeId file);
   // Marks the file, and gives it a last chunk of its own.
   Task<bool> take_file(Request* request, Round* round);
   Task<bool> end_chunks(Request* request, Round* round);
@@ -148,6 +155,7 @@ class Truncation {
   std::uint64_t last_cut_ = 0;            // number of an order to cut: (index of the log << 8) + how often it was tried
   std::map<ChunkHandle, Version> ended_;  // released by their primaries, at that version
   std::set<InodeId> cutting_;             // files
+  std::set<InodeId> copied_;              // those of them that were found equal to their `copy`
   std::uint64_t begun_ = 0;
   std::array<std::uint64_t, 1021> last_begun_{};
   TaskGroup group_;

@@ -678,7 +678,7 @@ void each_example_message(Visit&& visit) {
                                                         {{1795485600123, 905, "server.lost", "pi1 is down"}},
                                                         {{master, "http://127.0.0.1:7504/"}}});
   visit("master.stat_inode", StatInode{InodeId{7}});
-  visit("master.truncate_inode", TruncateInode{InodeId{7}, 5000, true, holder});
+  visit("master.truncate_inode", TruncateInode{InodeId{7}, 5000, true, holder, InodeId{8}});
   visit("master.share_chunks", ShareChunks{InodeId{7}, InodeId{8}, 64 << 20, 5000, holder});
   visit("master.share_chunks.reply", ShareChunks::Reply{1, handle, 2});
 

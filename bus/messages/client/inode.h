@@ -16,6 +16,7 @@ struct StatInode {
 };
 
 // Like Truncate. not_found: the file has no path, and `nameless` is not set.
+//   conflict: `copy` lacks bytes that the truncation would remove, because the file was written after it was copied
 struct TruncateInode {
   static constexpr std::string_view kind = "master.truncate_inode";
   static constexpr Roles senders = kWriters;
@@ -26,7 +27,8 @@ struct TruncateInode {
   std::uint64_t size = 0;
   bool nameless = false;  // the file may be in the trash, or have a path that is too long for a request
   LockHolder holder = {};
-  GFS_FIELDS(inode, size, nameless, holder);
+  InodeId copy = {};  // 0, or a file that must still share the chunks from `size` on. An older master ignores it.
+  GFS_FIELDS(inode, size, nameless, holder, copy);
 };
 
 // Copies a range of `source` to the same offset of `target` by sharing its chunks. The range begins at a chunk, and ends

@@ -7,7 +7,9 @@
 
 #include "base/database_files.h"
 #include "base/encoding/hash64.h"
+#include "bus/messages/client/inode.h"
 #include "client_cli/client/cluster/retry_policy.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/transfer/bring_back.h"
 #include "client_cli/client/transfer/jobs.h"
 #include "client_cli/client/transfer/paths.h"
@@ -123,11 +125,26 @@ class TreeRollback {
     std::string longer = present.name + ".rolled-back";
     for (int number = 2; co_await filesystem_.exists(longer); ++number)
       longer = fmt::format("{}.rolled-back-{}", present.name, number);
-    co_await cluster_->link(present.name, longer);
-    co_await cluster_->remove(longer);
-    (void)co_await filesystem_.truncate(present.name, then->size());
+    co_await truncate_after_copy(present.name, then->size(), longer);
     ++totals_.restored;
     co_return true;
+  }
+
+  // The copy goes to the trash. It has every record that the truncation removes.
+  Task<> truncate_after_copy(std::string path, std::uint64_t size, std::string copy) {
+    constexpr int kAttempts = 3;
+    client::Context& context = filesystem_.parts().context;
+    bus::TruncateInode ask{(co_await filesystem_.stat(path)).inode, size};
+    for (int attempt = 0; attempt < kAttempts; ++attempt) {
+      ask.copy = (co_await filesystem_.create_snapshot(path, copy)).info.inode;
+      Result<FileInfo> done = co_await context.master.change(ask, "truncate " + path, context.deadline()).outcome();
+      context.layouts.drop_file(ask.inode);
+      co_await cluster_->remove(copy);
+      if (!done && done.error().code == Code::conflict) continue;
+      (void)co_await std::move(done);
+      co_return;
+    }
+    co_await fail(Code::refused, "a program keeps appending to it; stop that program first");
   }
 
   // Returns the file and its companions, as far as they exist.

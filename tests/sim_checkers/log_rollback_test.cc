@@ -1,0 +1,58 @@
+// The rollback of a log to a snapshot, while a program appends to it.
+#include "client_cli/client/transfer/rollback.h"
+#include "tests/sim_checkers/mount_fixture.h"
+
+namespace gfs::sim::mounts {
+namespace {
+
+struct LogRollback : MountFixture {
+  static Plan with_trash() {
+    Plan plan = site_plan();
+    plan.trash = 72h;
+    return plan;
+  }
+  LogRollback() : MountFixture(with_trash()) {}
+
+  Task<> append_after(Duration delay, std::string record) {
+    co_await world.sleep(delay);
+    (void)co_await log->append(Bytes::of(std::move(record)));
+  }
+  Task<> roll_back() {
+    transfer::Rollback plan{in_cluster("old"), in_cluster("log"), false, [](const std::string& why) { FAIL() << why; }};
+    EXPECT_EQ((co_await transfer::roll_back(scene.client(), std::move(plan))).restored, 1u);
+  }
+  // Returns the contents of the log and of everything in the trash, and empties the trash.
+  std::string all_versions() {
+    std::vector<std::string> names{"log"};
+    const bus::ListTrash::Reply trash = world.run(scene.client().trash_page(), 60s).value();
+    for (const auto& item : trash.items) {
+      names.push_back(fmt::format("trashed-{}", item.item.value));
+      EXPECT_TRUE(world.run(scene.client().restore_trash(item.item, in_cluster(names.back())), 60s));
+    }
+    world.run_for(3s);
+    std::string all;
+    for (const std::string& name : names) all += world.run(calls().read_file(name), 60s).value();
+    return all;
+  }
+
+  std::shared_ptr<client::Appender> log;
+};
+
+TEST_F(LogRollback, AConcurrentRecordStaysInTheLogOrGoesToTheTrash) {
+  log = world.run(scene.client().open_appender(in_cluster("log")), 60s).value();
+  ASSERT_TRUE(world.run(append_after(0s, "first"), 60s));
+  ASSERT_TRUE(world.run(scene.client().create_snapshot(in_cluster("log"), in_cluster("old")), 60s));
+  for (int round = 0; round < 40; ++round) {
+    ASSERT_TRUE(world.run(append_after(0s, "later"), 60s));
+    const std::string record = fmt::format("<{}>", round);
+    std::vector<Task<>> both;
+    both.push_back(roll_back());
+    both.push_back(append_after(round * round * 100us, record));
+    const std::vector<Result<>> results = world.run(all_of(std::move(both)), 60s).value();
+    for (const Result<>& result : results) ASSERT_TRUE(result) << result.error().text();
+    EXPECT_NE(all_versions().find(record), std::string::npos) << record;
+  }
+}
+
+}  // namespace
+}  // namespace gfs::sim::mounts
