@@ -66,6 +66,8 @@ inline constexpr std::uint32_t kLevelOfNotedCuts = 8;
 inline constexpr std::uint32_t kLevelOfBarredFiles = 9;
 // A claim on existing bytes is a change of its file, unless its writer ends it.
 inline constexpr std::uint32_t kLevelOfClaimedChanges = 9;
+// The late announcement of a mount's close does not complete what another writer has begun since.
+inline constexpr std::uint32_t kLevelOfLastWriters = 9;
 // An undelete can displace the present entry in the same op.
 inline constexpr std::uint32_t kLevelOfDisplacing = 9;
 // Chunkservers can punch holes, and a file can take chunks of another one.

@@ -157,6 +157,7 @@ void StateUpdate::begin_writing(InodeId file) {
   note_written(file);
   if (tables.level >= kLevelOfVersions && !names.is_unfinished(file))
     (void)tables.claims.hold(file, WriteClaims::kUnnamed, now);
+  if (tables.level >= kLevelOfLastWriters) tables.claims.note_last_writer(file, mount);
   if (file == rewritten_) tables.claims.note_rewrite(file);
   arrivals().note_incomplete(file);
 }

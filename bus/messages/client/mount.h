@@ -253,6 +253,9 @@ struct MountStep {
   static constexpr std::uint32_t kUnfinished = 512, kFinished = 1024;
   static constexpr std::uint32_t kExtends = 2048;             // store: the old content is the start of the new one
   static constexpr std::uint64_t kAppended = UINT64_MAX - 1;  // as the offset of kWritten: no old byte has changed
+  // As the offset of kComplete alone: if another client has begun to write since this mount's last step with
+  // kUnfinished, that client's close completes the file instead. Ignored below log level 9.
+  static constexpr std::uint64_t kIfLastWriter = UINT64_MAX - 2;
   static constexpr std::uint32_t kLinksMax = 1000;
   static constexpr std::size_t kLocksMax = 1024;
   static constexpr std::int64_t kKeepMs = 600'000;

@@ -186,6 +186,7 @@ Task<> File::announce_complete(Duration delay) {
   MountStep step = AttributeChange().step(view_.inode());
   step.flags = MountStep::kComplete;
   step.time_ns = view_.record().ctime_ns;
+  if (std::exchange(is_last_writer_, false)) step.offset = MountStep::kIfLastWriter;  // close() has long returned
   // A step also fails if the mount loses its locks or its session. Without this one, the file would never become a job.
   for (int attempt = 1; !incomplete() && !abandoned_; ++attempt) {
     // A file whose content a restore has lost must stay incomplete.
@@ -326,6 +327,7 @@ Task<bool> File::store_in_pack(bool closing, std::optional<PackedWrites::Resize>
   closing = closing && !claim_.is_held();  // otherwise announce_complete() follows, which ends the claim too
   const std::optional<std::int64_t> stored_ns = co_await packed_.store(closing, resize);
   if (stored_ns && closing) claim_.note_completing();  // of a writer that has come meanwhile
+  if (stored_ns) is_last_writer_ = !closing;
   if (stored_ns) note_reported(*stored_ns, closing);
   if (stored_ns && !closing) flush_within(kFlushTime);
   co_return stored_ns.has_value();
@@ -343,7 +345,9 @@ Task<> File::report(bool closing) {
     step.size = unreported_->size;
   }
   const std::int64_t time_ns = step.time_ns;
+  const bool is_unfinished = (step.flags & MountStep::kUnfinished) != 0;
   const Session::Applied applied = co_await submit(std::move(step), {}, epoch);
+  is_last_writer_ = is_unfinished;
   if (epoch != 0 && bus::epoch_of(applied.stamp) > epoch) {
     co_await view_.refresh();
     co_return co_await report(closing);
@@ -370,6 +374,7 @@ template <class Ask>
 Task<typename Ask::Reply> File::change_at_master(Ask ask, std::string what) {
   client::Context& context = services_.connection.context;
   if (!context.lock_holders.empty()) ask.holder = services_.session.holder();
+  is_last_writer_ = false;
   const RequestId request = context.master.next_request();
   const auto attempt = [&] { return context.master.change_again(ask, what, context.deadline(), request, {}); };
   Result<typename Ask::Reply> done = co_await services_.connection.persist<typename Ask::Reply>(attempt).outcome();
@@ -424,6 +429,7 @@ Task<> File::grow(std::uint64_t size) {
     step.offset = bus::SetSize::kNowhere;
     step.size = view_.map().stored_size(size);
     (void)co_await services_.session.submit(std::move(step));
+    is_last_writer_ = true;
   }
   incomplete_ = true;
   if (!record.appends) co_return;

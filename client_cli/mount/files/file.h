@@ -73,7 +73,7 @@ class File {
   // The file has been created or changed since its last file.complete event. Appends do not count, and a file that
   // has got nothing else since its creation is a log, which is never complete.
   bool incomplete() const { return incomplete_ || only_created_; }
-  void note_created() { only_created_ = true; }
+  void note_created() { only_created_ = is_last_writer_ = true; }
   // Appends of a later writer no longer take that event away.
   void note_closed() { incomplete_ = incomplete(); }
   // Its writer has been told of an error, so the file gets no such event unless it is written again.
@@ -148,6 +148,7 @@ class File {
   AttributeChange pending_;
   bool changed_by_user_ = false;  // pending_ has more than the mtime of a write
   bool incomplete_ = false, only_created_ = false;
+  bool is_last_writer_ = false;  // the master knows that the latest change here came from this mount
   bool abandoned_ = false;
   std::uint64_t written_epoch_ = 0;  // in which the file had this mount's writes; 0: there are none
   std::uint64_t failures_ = 0;

@@ -75,7 +75,10 @@ MountBatch::Applied MountBatch::store(const Step& step) {
 
 void MountBatch::note_progress(const Step& step) {
   if (!names_.inode(step.inode)->is_regular()) return;
-  if ((step.flags & Step::kComplete) != 0) {
+  const bool is_conditional = step.flags == Step::kComplete && step.offset == Step::kIfLastWriter;
+  if (is_conditional && update_.tables.claims.has_other_last_writer(step.inode, op_.mount)) {
+    update_.end_claim(step.inode, op_.mount);
+  } else if ((step.flags & Step::kComplete) != 0) {
     update_.complete_file(step.inode);
   } else if ((step.flags & Step::kUnfinished) != 0) {
     update_.begin_writing(step.inode);

@@ -11,7 +11,7 @@ namespace gfs::master {
 
 namespace {
 
-constexpr std::uint8_t kClaimRewrites = 1, kClaimMayOverwrite = 2;
+constexpr std::uint8_t kClaimRewrites = 1, kClaimMayOverwrite = 2, kClaimHasLastWriter = 4;
 
 }  // namespace
 
@@ -23,6 +23,15 @@ bool WriteClaims::hold(InodeId file, std::uint64_t writer, WallMs now) {
   claims_[{file, writer}] = claim;
   by_end_.insert({claim.until, {file, writer}});
   return true;
+}
+
+void WriteClaims::note_last_writer(InodeId file, std::uint64_t mount) {
+  if (const auto claim = claims_.find({file, kUnnamed}); claim != claims_.end()) claim->second.last_writer = mount;
+}
+
+bool WriteClaims::has_other_last_writer(InodeId file, std::uint64_t mount) const {
+  const auto claim = claims_.find({file, kUnnamed});
+  return claim != claims_.end() && claim->second.last_writer.value_or(mount) != mount;
 }
 
 bool WriteClaims::release(InodeId file, std::uint64_t writer) {
@@ -85,7 +94,9 @@ std::vector<std::string> WriteClaims::freeze() const {
     put(pieces.back(), static_cast<std::uint64_t>(claim.since));
     put(pieces.back(), static_cast<std::uint64_t>(claim.until));
     put(pieces.back(), static_cast<std::uint8_t>((claim.rewrites ? kClaimRewrites : 0) |
-                                                 (claim.may_overwrite ? kClaimMayOverwrite : 0)));
+                                                 (claim.may_overwrite ? kClaimMayOverwrite : 0) |
+                                                 (claim.last_writer ? kClaimHasLastWriter : 0)));
+    if (claim.last_writer) put(pieces.back(), *claim.last_writer);
   }
   return pieces;
 }
@@ -95,7 +106,8 @@ Result<> WriteClaims::load(std::string_view piece) {
     const Key key{InodeId{reader.u64()}, reader.u64()};
     const auto since = static_cast<WallMs>(reader.u64()), until = static_cast<WallMs>(reader.u64());
     const std::uint8_t flags = reader.u8();
-    const Claim claim{since, until, (flags & kClaimRewrites) != 0, (flags & kClaimMayOverwrite) != 0};
+    Claim claim{since, until, (flags & kClaimRewrites) != 0, (flags & kClaimMayOverwrite) != 0};
+    if ((flags & kClaimHasLastWriter) != 0) claim.last_writer = reader.u64();
     if (reader.failed() || claim.since < 0 || !claims_.emplace(key, claim).second)
       return fail(Code::malformed, "a claim on file {} is damaged", key.first);
     by_end_.insert({claim.until, key});
@@ -106,8 +118,9 @@ Result<> WriteClaims::load(std::string_view piece) {
 std::string WriteClaims::dump() const {
   std::string text;
   for (const auto& [key, claim] : claims_)
-    text += fmt::format("claim {} {:x} {} {} {}{}\n", key.first, key.second, claim.since, claim.until, claim.rewrites,
-                        claim.may_overwrite ? " overwrites" : "");
+    text += fmt::format("claim {} {:x} {} {} {}{}{}\n", key.first, key.second, claim.since, claim.until, claim.rewrites,
+                        claim.may_overwrite ? " overwrites" : "",
+                        claim.last_writer ? fmt::format(" last {:x}", *claim.last_writer) : "");
   return text;
 }
 

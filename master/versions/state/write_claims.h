@@ -15,11 +15,14 @@ namespace gfs::master {
 class WriteClaims {
  public:
   static constexpr std::size_t kMax = 250'000;
-  // Stands for the writers that have only reported their writes. Any writer's close ends this claim.
+  // Stands for the writers that have only reported their writes. A writer's close ends this claim.
   static constexpr std::uint64_t kUnnamed = 0;
 
   // Begins or renews a claim. Returns false if the table is full.
   bool hold(InodeId file, std::uint64_t writer, WallMs now);
+  // Records which client has renewed the unnamed claim: a mount, or 0 for a request that is no step of a mount.
+  void note_last_writer(InodeId file, std::uint64_t mount);
+  bool has_other_last_writer(InodeId file, std::uint64_t mount) const;
   // Returns whether there was such a claim.
   bool release(InodeId file, std::uint64_t writer);
   // Since when the file has been claimed without a break.
@@ -43,7 +46,7 @@ class WriteClaims {
   // The claims that have that permission.
   std::vector<Key> overwriting() const;
 
-  // Rows of {inode u64, writer u64, since u64, until u64, flags u8}.
+  // Rows of {inode u64, writer u64, since u64, until u64, flags u8}, and the last writer u64 if there is one.
   std::vector<std::string> freeze() const;
   Result<> load(std::string_view piece);
   std::string dump() const;
@@ -53,6 +56,7 @@ class WriteClaims {
     WallMs since = 0, until = 0;
     bool rewrites = false;       // the same in all claims on a file
     bool may_overwrite = false;  // from kLevelOfClaimedChanges on
+    std::optional<std::uint64_t> last_writer = {};  // of an unnamed claim, from kLevelOfLastWriters on
   };
 
   std::map<Key, Claim> claims_;
