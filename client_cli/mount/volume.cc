@@ -79,7 +79,11 @@ Status Volume::Parts::status_of(const Node& node) const {
   if (node.has_counted_holes()) record.holes += node.holes->bytes;
   if (const std::shared_ptr<OpenFiles::Shared> shared = files.find(record.inode)) {
     shared->file.show_in(record);
-    if (shared->needs_measuring()) valid = std::min(valid, shared->file.view().measured_for());
+    if (shared->needs_measuring()) {
+      valid = std::min(valid, shared->file.view().measured_for());
+    } else if (!shared->file.clean()) {
+      valid = std::min(valid, FileView::kMeasuredTime);  // it needs measuring after its next sync
+    }
     if (shared->has_unreported_failure()) valid = {};  // the writer's fstat() must reach this mount
   }
   return mount::status_of(node.id, record, settings.owner, valid);

@@ -127,6 +127,14 @@ TEST_F(MountRanges, AnEarlierWriterSeesTheUnsyncedSize) {
   EXPECT_EQ(world.run(file->status(), 60s)->size, 7u);
 }
 
+TEST_F(MountRanges, ASizeFromBeforeASyncIsNotCachedForLong) {
+  file = world.run(calls().open("file", Access::create_new), 60s).value();
+  ASSERT_TRUE(world.run(file->write(0, std::string(2 << 20, 'x')), 60s));
+  ASSERT_TRUE(world.run(file->sync(), 60s));
+  ASSERT_TRUE(world.run(file->write(0, "own"), 60s));
+  EXPECT_LE(world.run(file->status(), 60s)->valid, 1s);
+}
+
 TEST_F(MountRanges, ATruncationDoesNotTrustTheCachedSize) {
   file = world.run(calls().open("file", Access::create_new), 60s).value();
   world.run_for(2s);

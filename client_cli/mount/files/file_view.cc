@@ -8,7 +8,6 @@ namespace gfs::mount {
 
 namespace {
 
-constexpr Duration kMeasuredTime = 1s;
 constexpr Duration kCountTime = 1s;  // stat() does not wait longer for the holes
 constexpr Duration kCountAgain = 10s;
 

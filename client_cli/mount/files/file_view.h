@@ -15,6 +15,8 @@ using client::FileMap;
 
 class FileView {
  public:
+  static constexpr Duration kMeasuredTime = 1s;
+
   FileView(Services& services, Node& node) : services_(services), node_(node), inode_(node.record.inode) {}
 
   InodeId inode() const { return inode_; }
