@@ -135,6 +135,29 @@ TEST_F(MountRanges, ASizeFromBeforeASyncIsNotCachedForLong) {
   EXPECT_LE(world.run(file->status(), 60s)->valid, 1s);
 }
 
+TEST_F(MountRanges, AnOpenLogShowsItsSizeWithoutAMaster) {
+  open_log();
+  ASSERT_TRUE(world.run(file->append("own"), 60s));
+  world.run_for(3s);
+  for (int i = 0; i < 3; ++i) scene.cluster.kill_master(i);
+  const Result<mount::Status> status = world.run(file->status(), 5s);
+  EXPECT_EQ(status ? status->size : 0, 8u);
+  for (int i = 0; i < 3; ++i) scene.cluster.start_master(i);
+}
+
+TEST_F(MountRanges, AnAbsentMasterHidesNoRecords) {
+  open_log();
+  append("second");
+  for (int i = 0; i < 3; ++i) scene.cluster.kill_master(i);
+  TaskGroup group;
+  std::uint64_t size = 0;
+  group.spawn(file->status(), [&size](Result<mount::Status> status) { size = status.value().size; });
+  world.run_for(5s);
+  for (int i = 0; i < 3; ++i) scene.cluster.start_master(i);
+  world.run_for(30s);
+  EXPECT_EQ(size, 11u);
+}
+
 TEST_F(MountRanges, ATruncationDoesNotTrustTheCachedSize) {
   file = world.run(calls().open("file", Access::create_new), 60s).value();
   world.run_for(2s);

@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kFlushTime = 1s;
 constexpr Duration kReportTime = 50ms;  // from fdatasync() to the step that sets the mtime
+constexpr Duration kMasterWait = 1s;    // of measure(), before it tries without the master
 constexpr int kAnnounceAttemptsMax = 3;
 constexpr std::uint64_t kUnsyncedMax = 16384;  // writes; the client keeps a checksum of each
 
@@ -49,9 +50,17 @@ std::uint64_t File::size() const {
                    indexed_writes_.size_min(failures_)});
 }
 
+// Loggers ask for the size before each write, and must not stop while a single master restarts.
 Task<> File::measure() {
-  co_await view_.update();
-  co_await view_.measure(size());
+  const auto with_master = [this]() -> Task<> {
+    co_await view_.update();
+    co_await view_.measure(size());
+  };
+  Connection& connection = services_.connection;
+  const Instant deadline = connection.now() + kMasterWait;
+  Result<> measured = co_await with_deadline(connection.executor(), deadline, "measure", with_master()).outcome();
+  if (measured || measured.error().code != Code::deadline) co_return co_await std::move(measured);
+  if (!co_await view_.confirm_size(size())) co_await with_master();
 }
 
 void File::show_in(InodeRecord& record) const {

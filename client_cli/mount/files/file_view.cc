@@ -91,6 +91,21 @@ Task<> FileView::measure(std::uint64_t known) {
   forget_layouts();
 }
 
+Task<bool> FileView::confirm_size(std::uint64_t known) {
+  if (!may_grow_unseen() || !is_fresh()) co_return false;
+  Connection& connection = services_.connection;
+  const client::ChunkAt last{inode_, record().chunks - 1, info().path};
+  const std::uint64_t begin = last.index * connection.chunk_size(), end = std::max(map_.stored_size(known), begin);
+  const Instant due = connection.now() + kMeasuredTime;
+  if (end - begin < connection.chunk_size()) {
+    const Result<client::ReadResult> more =
+        co_await connection.reader.read_committed(last, end - begin, 1, due).outcome();
+    if (!more || !more->bytes.empty() || more->sealed) co_return false;
+  }
+  measure_due_ = due;
+  co_return true;
+}
+
 Task<> FileView::count_holes() {
   const InodeRecord& file = record();
   if (file.appends || file.chunks == 0 || file.size <= client::kFragmentMax) co_return;

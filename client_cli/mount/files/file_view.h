@@ -61,6 +61,8 @@ class FileView {
     measure_due_ = {};
     return measure();
   }
+  // Replaces measure() while no master answers, if the last chunk's layout is cached and the file still ends at `known`.
+  Task<bool> confirm_size(std::uint64_t known);
   Duration measured_for() const { return std::max(measure_due_ - services_.connection.now(), Duration::zero()); }
   // The file may have been truncated.
   void forget_size();
