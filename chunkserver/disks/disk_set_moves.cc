@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "base/probe.h"
-#include "base/runtime/scoped_timer.h"
 #include "chunkserver/disks/disk_balance.h"
 #include "chunkserver/disks/disk_set.h"
 
@@ -14,14 +13,24 @@ namespace {
 
 // A chunk moves before its disk rejects a mutation, because the mutations in flight need space, too.
 constexpr std::uint64_t kHeadroomMax = 16ull << 20;
-constexpr Duration kHeldBackMax = 30s;  // a target that hangs must not stop the chunk on a healthy source
+constexpr Duration kHeldBackMax = 30s;  // a slow target must not stop the chunk on a healthy source
+constexpr Duration kWatchTargetEvery = 500ms;
 constexpr Duration kAfterFailedMove = 2s;
+constexpr Duration kEarlyMovePause = 10min;  // after a failed move, while the source still takes the mutations
 constexpr Duration kBalanceEvery = 5s;
 constexpr Duration kAfterFruitlessPass = 15s;
 constexpr Duration kRestPerChunk = 1ms;  // after a pass in which none could move
 constexpr Duration kBetweenMoves = 20ms;
 constexpr std::size_t kBalancePage = 1024;
 constexpr int kFailuresPerPass = 8;
+
+// Returns when writers should no longer wait for a move to this disk.
+Task<> until_move_is_overdue(Executor* executor, const DiskStrain* target) {
+  const Instant limit = executor->now() + kHeldBackMax;
+  do {
+    co_await executor->sleep(kWatchTargetEvery);
+  } while (executor->now() < limit && !target->stalled(executor->now()));
+}
 
 }  // namespace
 
@@ -71,10 +80,16 @@ DiskSet::Stack* DiskSet::roomier_disk(ChunkHandle handle, std::uint64_t bytes) c
   if (!held || held->damaged || !may_give(*source)) return nullptr;
   // An early move has to gain enough that the next mutation does not move the chunk again.
   const std::uint64_t needed = held->length + bytes + (is_full ? 0 : 2 * headroom());
+  // It also holds back a mutation that would succeed here, so it needs a target that is likely to be quick.
+  const auto is_doubtful = [this](const Slot& slot) {
+    const Instant failed = slot.stack->receives_from;
+    return state_of(slot) != bus::DiskState::ok || (failed != Instant{} && executor_.now() < failed + kEarlyMovePause);
+  };
   Stack* best = nullptr;
   for (const Slot& slot : slots_) {
     Stack* stack = slot.stack.get();
     if (stack == source || !may_receive(slot) || stack->store.chunks().known(handle)) continue;
+    if (!is_full && is_doubtful(slot)) continue;
     if (spare_room(*stack) > needed && (best == nullptr || spare_room(*stack) > spare_room(*best))) best = stack;
   }
   return best;
@@ -169,7 +184,8 @@ Task<> DiskSet::while_held_back(ChunkHandle handle, ChunkMove* move, Stack* targ
     if (move->may_be_on_both()) unsure_moves_[handle] = version_of(handle);
     resume(handle);
   };
-  const ScopedTimer watchdog(executor_, executor_.now() + kHeldBackMax, [&] {
+  TaskGroup watchdog;
+  watchdog.spawn(until_move_is_overdue(&executor_, &target->health.strain()), [&](const Result<>&) {
     PROBE("a move to another disk was abandoned");
     target->receives_from = executor_.now() + kAfterFailedMove;
     move->abandon();
@@ -178,6 +194,7 @@ Task<> DiskSet::while_held_back(ChunkHandle handle, ChunkMove* move, Stack* targ
   });
   co_await executor_.sleep(Duration::zero());  // operations that were let through reach the store first
   Result<> done = co_await std::move(steps).outcome();
+  watchdog.cancel();
   if (!done && move->clean_up()) tidy_due_ = true;
   if (!resumed && done) resume(handle);
   if (!resumed && !done) resume_unfinished();

@@ -355,12 +355,25 @@ TEST_F(ChunkMoves, ATargetThatHangsDoesNotStopTheChunk) {
   model = make_chunk(300'000);
   leave_free(kOld, 200'000);
   platters[kNew]->device().hang();
-  ASSERT_TRUE(world.run(grow(2, 0, "new"), 40s));
+  ASSERT_TRUE(world.run(grow(2, 0, "new"), 7s));
   model.replace(0, 3, "new");
   platters[kNew]->device().release();
   world.run_for(5s);
   EXPECT_EQ(chunk_files(kNew), 0u);
   EXPECT_TRUE(content() == model);
+}
+
+TEST_F(ChunkMoves, ASlowTargetDelaysAChunkWithRoomOnlyOnce) {
+  model = make_chunk(900'000);
+  leave_free(kOld, 200'000);
+  platters[kNew]->device().set_speed({.rate = 20'000});
+  ASSERT_TRUE(world.run(grow(2, 0, "new"), 40s));
+  ASSERT_TRUE(lies_on(kOld));
+  for (std::uint64_t serial = 3; serial < 8; ++serial) {
+    world.run_for(20s);
+    ASSERT_TRUE(world.run(grow(serial, 0, "new"), 1s)) << serial;
+  }
+  EXPECT_TRUE(content() == model.replace(0, 3, "new"));
 }
 
 TEST_F(ChunkMoves, AnAddedDiskTakesItsShareAndThenNothingMoves) {
