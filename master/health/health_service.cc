@@ -108,7 +108,9 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
   facts.why_down = from_.faults.why_down(info.server.text(), facts.silence.time);
   facts.damage = from_.faults.damage_of(info.server.text());
   facts.unreachable = from_.servers.unreachable(info.server, now);
-  const Instant alive = std::max(server->answered, server->lived);
+  // A new leader cannot date the last gossip of a server that failed before the election, and takes it for recent.
+  const bool is_missed = server->doubted || server->believed_dead;
+  const Instant alive = is_missed ? server->answered : std::max(server->answered, server->lived);
   facts.runs =
       alive > std::max(server->heard, since_) + from_.servers.clocks().suspect_after && now < alive + kSignOfLifeValid;
   const auto& blocked = from_.servers.impaired().blocked();

@@ -23,6 +23,15 @@ struct BlockedPort : ClusterTest {
     plan.data_wait = 1s;
   }
 
+  void start_with_three_masters() {
+    plan.masters = 3;
+    plan.chunkservers = 3;
+    cluster.emplace(world, network, plan);
+    for (int i = 0; i < 3; ++i) cluster->start_master(i);
+    for (int i = 0; i < 3; ++i) cluster->start_chunkserver(i);
+    ASSERT_TRUE(world.run_until([this] { return cluster->whole(); }, 60s));
+    filesystem.emplace(node, random, bus, operator_settings(plan));
+  }
   void block_data(Hosts blocked) {
     network.set_message_faults([blocked](const std::string& from, const std::string& to, const bus::Frames& frames) {
       const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
@@ -119,19 +128,23 @@ TEST_F(BlockedPort, AServerThatOnlyTheMasterReachesIsAvoidedAndNamed) {
 }
 
 TEST_F(BlockedPort, ANewLeaderFindsTheBlockWithoutAnyWrite) {
-  plan.masters = 3;
-  plan.chunkservers = 3;
-  cluster.emplace(world, network, plan);
-  for (int i = 0; i < 3; ++i) cluster->start_master(i);
-  for (int i = 0; i < 3; ++i) cluster->start_chunkserver(i);
-  ASSERT_TRUE(world.run_until([this] { return cluster->whole(); }, 60s));
-  filesystem.emplace(node, random, bus, operator_settings(plan));
+  start_with_three_masters();
   block_data_port_of("cs1");
   world.run_for(50s);
   EXPECT_THAT(findings(), names("cs1", "cannot be reached on its data port 7511"));
   cluster->kill_master(cluster->leader());
   world.run_for(20s);
   EXPECT_THAT(findings(), names("cs1", "cannot be reached on its data port 7511"));
+}
+
+TEST_F(BlockedPort, NoFirewallIsBlamedForAServerThatFailedWithTheLeader) {
+  start_with_three_masters();
+  world.run_for(10s);
+  cluster->power_cut_chunkserver(0);
+  cluster->power_cut_master(cluster->leader());
+  world.run_for(15s);
+  EXPECT_THAT(findings(), ElementsAre(HasSubstr("GFS_SERVERS_LOST")));
+  EXPECT_THAT(diagnosis().advice, testing::Not(HasSubstr("It is running")));
 }
 
 TEST_F(BlockedPort, OneOfTwoServersIsNamedButStaysInUse) {
