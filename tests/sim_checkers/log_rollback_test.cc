@@ -35,13 +35,17 @@ struct LogRollback : MountFixture {
     return all;
   }
 
+  void create_log() {
+    log = world.run(scene.client().open_appender(in_cluster("log")), 60s).value();
+    ASSERT_TRUE(world.run(append_after(0s, "first"), 60s));
+    ASSERT_TRUE(world.run(scene.client().create_snapshot(in_cluster("log"), in_cluster("old")), 60s));
+  }
+
   std::shared_ptr<client::Appender> log;
 };
 
 TEST_F(LogRollback, AConcurrentRecordStaysInTheLogOrGoesToTheTrash) {
-  log = world.run(scene.client().open_appender(in_cluster("log")), 60s).value();
-  ASSERT_TRUE(world.run(append_after(0s, "first"), 60s));
-  ASSERT_TRUE(world.run(scene.client().create_snapshot(in_cluster("log"), in_cluster("old")), 60s));
+  create_log();
   for (int round = 0; round < 40; ++round) {
     ASSERT_TRUE(world.run(append_after(0s, "later"), 60s));
     const std::string record = fmt::format("<{}>", round);
@@ -52,6 +56,21 @@ TEST_F(LogRollback, AConcurrentRecordStaysInTheLogOrGoesToTheTrash) {
     for (const Result<>& result : results) ASSERT_TRUE(result) << result.error().text();
     EXPECT_NE(all_versions().find(record), std::string::npos) << record;
   }
+}
+
+TEST_F(LogRollback, AnInterruptedTruncationLeavesNoCopyInTheTree) {
+  create_log();
+  ASSERT_TRUE(world.run(append_after(0s, "later"), 60s));
+  ASSERT_TRUE(world.run(scene.client().create_snapshot(in_cluster("log"), in_cluster("frozen")), 60s));
+  ASSERT_TRUE(scene.cluster.pause("cs1"));
+  TaskGroup command;
+  command.spawn(roll_back());
+  world.run_for(500ms);
+  EXPECT_FALSE(command.empty());
+  command.cancel();
+  scene.cluster.resume("cs1", true);
+  world.run_for(20s);
+  EXPECT_FALSE(world.run(scene.client().exists(in_cluster("log.rolled-back")), 60s).value());
 }
 
 }  // namespace

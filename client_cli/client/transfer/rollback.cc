@@ -7,6 +7,7 @@
 
 #include "base/database_files.h"
 #include "base/encoding/hash64.h"
+#include "base/runtime/task_group.h"
 #include "bus/messages/client/inode.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/filesystem_parts.h"
@@ -130,21 +131,34 @@ class TreeRollback {
     co_return true;
   }
 
-  // The copy goes to the trash. It has every record that the truncation removes.
+  // The copy goes to the trash. It has every record that the truncation removes, so an attempt can always be repeated.
   Task<> truncate_after_copy(std::string path, std::uint64_t size, std::string copy) {
     constexpr int kAttempts = 3;
-    client::Context& context = filesystem_.parts().context;
     bus::TruncateInode ask{(co_await filesystem_.stat(path)).inode, size};
-    for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    for (int attempt = 1;; ++attempt) {
       ask.copy = (co_await filesystem_.create_snapshot(path, copy)).info.inode;
-      Result<FileInfo> done = co_await context.master.change(ask, "truncate " + path, context.deadline()).outcome();
-      context.layouts.drop_file(ask.inode);
-      co_await cluster_->remove(copy);
-      if (!done && done.error().code == Code::conflict) continue;
-      (void)co_await std::move(done);
-      co_return;
+      // The removal does not wait for the truncation, because expiry and retention act on a copy in the tree. Nor does
+      // the truncation wait for the removal, because that would give appenders more time to cause a conflict.
+      std::vector<Task<>> steps;
+      steps.push_back(send_truncation(ask, path));
+      steps.push_back(cluster_->remove(copy));
+      std::vector<Result<>> results = co_await all_of(std::move(steps));
+      co_await std::move(results.back());
+      if (results.front()) co_return;
+      // After an election, a conflict is reported as an unknown outcome.
+      const Error& error = results.front().error();
+      const bool is_conflict = error.code == Code::conflict;
+      if (attempt < kAttempts && (is_conflict || error.outcome() == Outcome::may_have_happened)) continue;
+      if (is_conflict) co_await fail(Code::refused, "a program keeps appending to it; stop that program first");
+      co_await fail(error);
     }
-    co_await fail(Code::refused, "a program keeps appending to it; stop that program first");
+  }
+
+  Task<> send_truncation(bus::TruncateInode ask, std::string path) {
+    client::Context& context = filesystem_.parts().context;
+    Result<FileInfo> done = co_await context.master.change(ask, "truncate " + path, context.deadline()).outcome();
+    context.layouts.drop_file(ask.inode);
+    (void)co_await std::move(done);
   }
 
   // Returns the file and its companions, as far as they exist.
