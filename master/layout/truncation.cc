@@ -122,13 +122,13 @@ bool Truncation::may_cut(const Request& request, InodeId file) const {
   return request.ask.size == 0 || request.ask.size >= names.retention().begin(file);
 }
 
-// Shared chunks are frozen, and check_writable() keeps writers from getting others.
+// Shared chunks are frozen, and check_writable() keeps writers from getting others. A retry compares again, because
+// writers may have continued since the earlier attempt.
 Result<> Truncation::check_copy(const Request& request, InodeId file) {
   const InodeId copy = request.target.copy;
   if (copy.value == 0 || copied_.contains(file)) return {};
   const auto first = static_cast<std::uint32_t>(request.ask.size / state_.chunk_size());
-  const bool is_resumed = request.chosen == file;
-  if (!is_resumed && state_.chunks().range(file, first, kChunksMax) != state_.chunks().range(copy, first, kChunksMax))
+  if (state_.chunks().range(file, first, kChunksMax) != state_.chunks().range(copy, first, kChunksMax))
     return fail(Code::conflict, "{} was written after it was copied", request.ask.path);
   copied_.insert(file);
   return {};
@@ -152,7 +152,9 @@ Task<bool> Truncation::take_file(Request* request, Round* round) {
     // The earlier one's chunk may be lost, which must not keep the file from being emptied.
     const bool replaces = size == earlier->size || (size < earlier->size && rest == 0);
     request->begun = request->begun || size == earlier->size;
-    if (!replaces) {
+    // The copy cannot be compared with a file that may be half cut.
+    const bool awaits_comparison = request->target.copy.value != 0 && !copied_.contains(file);
+    if (!replaces || awaits_comparison) {
       co_await conclude_marked(file);
       co_return false;
     }

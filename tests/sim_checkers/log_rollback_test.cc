@@ -1,5 +1,6 @@
 // The rollback of a log to a snapshot, while a program appends to it.
 #include "client_cli/client/transfer/rollback.h"
+#include "master/state/op.h"
 #include "tests/sim_checkers/mount_fixture.h"
 
 namespace gfs::sim::mounts {
@@ -40,6 +41,12 @@ struct LogRollback : MountFixture {
     ASSERT_TRUE(world.run(append_after(0s, "first"), 60s));
     ASSERT_TRUE(world.run(scene.client().create_snapshot(in_cluster("log"), in_cluster("old")), 60s));
   }
+  std::ptrdiff_t noted_cuts() {
+    return std::ranges::count_if(master_log(scene.cluster.master_logs()), [](const master::LogRecord& record) {
+      const Result<master::Op> op = master::decode_op(record.op);
+      return op && std::holds_alternative<master::NoteCutOp>(op->body);
+    });
+  }
 
   std::shared_ptr<client::Appender> log;
 };
@@ -71,6 +78,26 @@ TEST_F(LogRollback, AnInterruptedTruncationLeavesNoCopyInTheTree) {
   scene.cluster.resume("cs1", true);
   world.run_for(20s);
   EXPECT_FALSE(world.run(scene.client().exists(in_cluster("log.rolled-back")), 60s).value());
+}
+
+TEST_F(LogRollback, ARecordThatFollowsAnElectionIsNotLost) {
+  create_log();
+  for (int round = 0; round < 5; ++round) {
+    ASSERT_TRUE(world.run(append_after(0s, "later"), 60s));
+    ASSERT_TRUE(world.run(log->sync(), 60s));
+    const std::ptrdiff_t before = noted_cuts();
+    TaskGroup both;
+    both.spawn(roll_back());
+    ASSERT_TRUE(world.run_until([&] { return noted_cuts() > before; }, 60s));
+    world.run_for(round % 4 * 200us);
+    const int leader = scene.cluster.leader();
+    scene.cluster.kill_master(leader);
+    const std::string record = fmt::format("<{}>", round);
+    both.spawn(append_after(0s, record), [](const Result<>& done) { EXPECT_TRUE(done); });
+    ASSERT_TRUE(world.run_until([&] { return both.empty(); }, 120s));
+    scene.cluster.start_master(leader);
+    EXPECT_NE(all_versions().find(record), std::string::npos) << record;
+  }
 }
 
 }  // namespace
