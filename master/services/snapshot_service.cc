@@ -150,6 +150,9 @@ Task<bus::RemoveSnapshot::Reply> SnapshotService::remove(bus::RemoveSnapshot ask
 }
 
 Task<bus::CompareTrees::Reply> SnapshotService::compare(bus::CompareTrees ask, bus::Caller) {
+  // A file that was written after the backup still has the chunks of its snapshot until the search has found its copies.
+  if (state_.restored().is_unsettled() && layout_.restores.awaits_search())
+    co_await fail(Code::unavailable, "the restored master does not know yet which files changed after the backup");
   co_return co_await answer(state_, ask);
 }
 
