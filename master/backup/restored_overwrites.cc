@@ -9,6 +9,22 @@
 
 namespace gfs::master {
 
+namespace {
+
+// A write to such a range has created a chunk that the backup does not know.
+bool has_range_without_chunk(const MasterState& state, InodeId file) {
+  const std::uint64_t size = state.names().inode(file)->size;
+  const auto needed = static_cast<std::uint32_t>((size + state.chunk_size() - 1) / state.chunk_size());
+  std::uint32_t found = 0;
+  state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle) {
+    found += index < needed ? 1 : 0;
+    return index < needed;
+  });
+  return found < needed;
+}
+
+}  // namespace
+
 Task<> commit_lost_write(const MasterState& state, Journal& journal, SetSizeOp op) {
   CHECK(!op.complete && !op.writing && op.writer == 0, "a write of the lost log has no writer");
   op.evidence = WriteEvidence::lost_log();
@@ -40,6 +56,11 @@ Task<> RestoredOverwrites::log_changes(const std::map<ChunkHandle, std::int64_t>
     const InodeId file = *files_->begin();
     if (!is_overwritten_in_place(state_, file) || order_of(*state_.names().inode(file)) >= restored) continue;
     PROBE("a restored master found a file overwritten");
+    if (state_.level() >= kLevelOfRestorePoints && has_range_without_chunk(state_, file)) {
+      log::warn("filled_holes_may_be_lost", {{"path", state_.names().name_of(file)}});
+      const DoubtFileOp doubt{file};
+      (void)co_await journal_.commit(doubt);
+    }
     const SetSizeOp op{.inode = file, .changed = true};
     co_await commit_lost_write(state_, journal_, op);
   }

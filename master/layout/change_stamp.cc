@@ -106,11 +106,15 @@ bool is_overwritten_in_place(const MasterState& state, InodeId file) {
 
 Task<> stamp_overwrite(const MasterState& state, const ServerTable& servers, Layout& layout, bus::Endpoint& endpoint,
                        InodeId file, std::int64_t ctime_ns) {
-  // The first chunks are the most likely to be in the backup, but a shared one would have to be copied.
+  // The oldest chunk is the most likely to be in the backup, but a shared one would have to be copied. The first chunk
+  // may have just filled a hole.
   std::optional<std::uint32_t> own;
+  ChunkHandle oldest;
   state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle handle) {
-    if (!state.chunks().find(handle)->shared()) own = index;
-    return !own;
+    if ((own && handle > oldest) || state.chunks().find(handle)->shared()) return true;
+    own = index;
+    oldest = handle;
+    return true;
   });
   return stamp_chunk(state, servers, layout, endpoint, file, own.value_or(state.chunks().part(file) ? 1 : 0),
                      {ChangeStamp::Of::overwrite, ctime_ns});

@@ -23,6 +23,11 @@ struct RestoredOverwriteTest : ClusterTest {
       cluster->start_master();
     };
   }
+  Task<> write_to_chunks(std::string path, std::vector<std::uint64_t> indexes, std::string text) {
+    const auto file = co_await filesystem->open(std::move(path), client::Filesystem::Open::create, 3);
+    for (const std::uint64_t index : indexes) co_await file->write(index * filesystem->chunk_size(), Bytes::of(text));
+    co_await file->close();
+  }
   std::int64_t mtime_of(std::string path) { return world.run(filesystem->stat(std::move(path)), 60s).value().mtime_ms; }
   std::string doubts() {
     const bus::Diagnose::Reply health = world.run(filesystem->diagnose(), 60s).value();
@@ -64,6 +69,21 @@ TEST_F(RestoredOverwriteTest, ARollbackWaitsUntilItIsKnown) {
     ASSERT_TRUE(world.run(transfer::roll_back(*filesystem, rollback), 120s));
   }
   EXPECT_EQ(get("/f"), "old");
+}
+
+TEST_F(RestoredOverwriteTest, AFileThatMayLackAFilledHoleIsInDoubt) {
+  start(3);
+  ASSERT_TRUE(world.run(write_to_chunks("/image", {1}, "old"), 60s));
+  ASSERT_TRUE(world.run(write_to_chunks("/unchanged", {1}, "old"), 60s));
+  const auto restore = back_up();
+  const std::int64_t mtime_ms = mtime_of("/image");
+  ASSERT_TRUE(world.run(write_to_chunks("/image", {0, 1}, "new"), 60s));
+
+  restore();
+  world.run_for(90s);
+  EXPECT_NE(mtime_of("/image"), mtime_ms);
+  EXPECT_TRUE(doubts().contains("/image"));
+  EXPECT_FALSE(doubts().contains("/unchanged"));
 }
 
 }  // namespace
