@@ -54,8 +54,8 @@ class WriteClaims {
  private:
   struct Claim {
     WallMs since = 0, until = 0;
-    bool rewrites = false;       // the same in all claims on a file
-    bool may_overwrite = false;  // from kLevelOfClaimedChanges on
+    bool rewrites = false;                          // the same in all claims on a file
+    bool may_overwrite = false;                     // from kLevelOfClaimedChanges on
     std::optional<std::uint64_t> last_writer = {};  // of an unnamed claim, from kLevelOfLastWriters on
   };
 
