@@ -24,7 +24,7 @@
 #pragma once
 
 #if !defined(__clang__)
-#error "These headers need clang 19: GCC 12 miscompiles coroutines. With any other compiler use gfs.h or gfs.hpp."
+#error "These headers need clang 19: GCC miscompiles coroutines. With any other compiler use gfs.h or gfs.hpp."
 #endif
 
 #include <coroutine>
