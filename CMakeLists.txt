@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.23)
+cmake_minimum_required(VERSION 4.4)
 project(gfs VERSION 0.7.0 LANGUAGES NONE)
 
 # An application with clang 19 gets all targets; one with another compiler gets gfs::gfs, which clang 19 builds apart.
@@ -18,15 +18,17 @@ if(NOT GFS_LIBRARY_ONLY)
 endif()
 enable_language(CXX)
 
-# GCC 12 miscompiles coroutines silently (docs/design/toolchain.md), so a build with it must not exist.
+# GCC 16.2 still miscompiles coroutines silently (docs/design/toolchain.md), so a build with it must not exist.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
   message(FATAL_ERROR "gfs needs clang 19 or newer, not ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}: "
-    "GCC 12 miscompiles coroutines. Use a preset: cmake --preset dev (or scripts/build)")
+    "GCC miscompiles coroutines, even in version 16.2. Use a preset: cmake --preset dev (or scripts/build)")
 endif()
 
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # gfs has no modules, and the scan would preprocess every source
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(GFS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")

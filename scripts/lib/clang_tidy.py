@@ -102,7 +102,7 @@ def run_tidy(batch: list[Path], reported: set[Path]) -> subprocess.CompletedProc
         unit.writelines(f'#include "{file}"\n' for file in batch)
         unit.flush()
         return subprocess.run([TIDY, "--quiet", "--config-file=.clang-tidy", f"--header-filter=(^|/)({names})$",
-                               unit.name, "--", "-std=gnu17" if is_c else "-std=c++23", *FLAGS,
+                               unit.name, "--", "-std=gnu23" if is_c else "-std=c++23", *FLAGS,
                                *(f"-I{directory}" for directory in INCLUDE_PATH)],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 

@@ -19,6 +19,18 @@ as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi
 }
 
+# require_tools TOOL...: fails unless each of cmake, g++ and node that is named is recent enough.
+require_tools() {
+  local -A oldest=([cmake]=4.4 [g++]=16 [node]=26)
+  local tool version
+  for tool; do
+    version=$("$tool" --version 2>/dev/null | grep -oP -m 1 '\d+(\.\d+)+' | tail -n 1) || true
+    printf '%s\n' "${oldest[$tool]}" "${version:-0}" | sort --version-sort --check=quiet ||
+      die "gfs needs $tool ${oldest[$tool]} or newer" "the PATH has ${version:+version }${version:-none}" \
+        "install a current $tool, and put it first in the PATH; Debian's package is too old"
+  done
+}
+
 releases() { grep -v '^#' scripts/lib/releases; }
 last_release() { releases | tail -n 1; }
 
@@ -36,8 +48,6 @@ package_names() {
 missing_packages() {
   local package
   for package in $(package_names @programs "$@"); do
-    # A nodejs that is not Debian's brings its own npm, and Debian's does not go beside it.
-    if [ "$package" = npm ] && command -v npm >/dev/null; then continue; fi
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' || echo "$package"
   done
 }
@@ -50,6 +60,7 @@ apt_install() {
 # install_packages [PACKAGE|@GROUP]...: installs what is missing of these and of the group @programs.
 install_packages() {
   local missing log
+  require_tools cmake
   missing=$(missing_packages "$@")
   [ -n "$missing" ] || return 0
   command -v apt-get >/dev/null || die "cannot install packages" "this is not a Debian system: apt-get is missing" \
