@@ -111,6 +111,7 @@ def resume(site: Site, kept_until: float) -> None:
     for name in mirror_copies.MIRRORS if site.mirrors else ():
         site.wait_for(f"the mirror {name} to settle", functools.partial(site.confirm_mirror, name))
     confirm_databases(site)
+    site.start_clients()  # after five minutes, health reports the gateways and workers that were killed
     availability.wait_for_health(site)
 
 
