@@ -1,11 +1,13 @@
 // File: an open file, for many reads or writes.
 import { constants } from "node:buffer";
+import { totalmem } from "node:os";
 
 import { bytesOf, sizeOf } from "./arguments.js";
 import { Running, call, forgotten, gfs } from "./library.js";
 
 export const PIECE = 4 << 20; // the maximum number of bytes per call
 const AT_ONCE = 4; // pieces that are read concurrently
+const BUFFER_MAX = Math.min(constants.MAX_LENGTH, totalmem()); // Node's own limit is 8 PiB
 
 // gfs_how
 const FLAGS = { r: 0, "r+": 1, a: 2, "a+": 2, wx: 3, "wx+": 3, w: 4, "w+": 4 };
@@ -83,7 +85,7 @@ export class File {
     }
     const left = Math.max((await this.size()) - offset, 0);
     const all = Math.min(size ?? left, left);
-    if (all > constants.MAX_LENGTH)
+    if (all > BUFFER_MAX)
       throw new RangeError(`${this.path} has ${all} bytes, more than a Buffer holds: read it in parts or as a stream`);
     return this.#readAll(offset, Buffer.allocUnsafeSlow(all));
   }

@@ -189,8 +189,12 @@ export function gfs() {
 
 // Calls `ready` while a descriptor of libgfs is readable. Returns a handle with ref(), unref() and close().
 function poll(descriptor, ready) {
-  if (isMainThread) return gfs().koffi.node.poll(descriptor, { readable: true }, ready);
-  return new WorkerPoll(gfs(), descriptor, ready);
+  if (!isMainThread) return new WorkerPoll(gfs(), descriptor, ready);
+  return gfs().koffi.node.poll(descriptor, { readable: true }, () => {
+    // After koffi's callbacks, Node 26 runs no promise reactions until one of its own callbacks has run.
+    setImmediate(() => {});
+    ready();
+  });
 }
 
 // ---- Reading C memory

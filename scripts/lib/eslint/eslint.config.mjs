@@ -3,7 +3,7 @@ import js from "@eslint/js";
 import html from "@html-eslint/eslint-plugin";
 import globals from "globals";
 
-const node = "AbortSignal Blob Buffer URL clearTimeout console performance process setTimeout".split(" ");
+const node = "AbortSignal Blob Buffer URL clearTimeout console performance process setImmediate setTimeout".split(" ");
 
 export default [
   { ignores: ["build/**"] },

@@ -1,5 +1,6 @@
 // All calls other than streams: names, data, open files and errors.
 import assert from "node:assert/strict";
+import { totalmem } from "node:os";
 import { Readable } from "node:stream";
 import { Client, GfsError } from "gfs";
 
@@ -71,6 +72,7 @@ assert.equal(await gfs.get("/c/many-299", "utf8"), "file 299");
 await gfs.truncate("/c/text", 5 * 2 ** 30);
 assert.equal((await gfs.stat("/c/text")).size, 5 * 2 ** 30);
 assert.deepEqual(await gfs.read("/c/text", 5 * 2 ** 30 - 3), Buffer.alloc(3));
+await gfs.truncate("/c/text", totalmem() + 1);
 await assert.rejects(gfs.get("/c/text"), /more than a Buffer holds/);
 
 // Open files.
@@ -86,7 +88,7 @@ await assert.rejects(file.read(), /is closed/);
 await failsWith("already_exists", gfs.open("/c/handle", "wx"));
 const replaced = await gfs.open("/c/handle", "w");
 await replaced.write("half of it");
-await replaced[Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose")](); // as after an exception
+await replaced[Symbol.asyncDispose](); // as after an exception
 assert.equal(await gfs.get("/c/handle", "utf8"), "Jello world");
 const longer = await gfs.open("/c/handle", "a");
 await longer.write("!");
