@@ -39,7 +39,7 @@ void OverwriteStamper::note(const std::vector<bus::Event>& events) {
     // A backup that is still being written may get this change, and lack the next one.
     if (!backups_.is_being_written()) noted_.insert(event.inode);
     due_[event.inode] = state_.names().inode(event.inode)->ctime_ns - 1;
-    if (tasks_.empty()) tasks_.spawn(stamp_due());
+    start_stamps();
   }
 }
 
@@ -74,19 +74,22 @@ std::vector<bus::Event> OverwriteStamper::overwrites_in(const EventBlock& block,
   return found;
 }
 
-Task<> OverwriteStamper::stamp_due() {
-  co_await endpoint_.executor().sleep(1ms);  // the journal is still applying the change
-  for (InodeId after; !due_.empty();) {
-    while (backups_.is_being_written()) co_await endpoint_.executor().sleep(1s);
-    auto next = due_.upper_bound(after);
-    if (next == due_.end()) next = due_.begin();
-    std::vector<Task<>> some;
-    for (; next != due_.end() && some.size() < kConcurrentStamps; next = due_.erase(next)) {
-      after = next->first;
-      some.push_back(stamp(after, next->second));
-    }
-    (void)co_await all_of(std::move(some));
+// The files take turns, so that those which fail again and again do not keep the others waiting.
+void OverwriteStamper::start_stamps() {
+  for (std::size_t left = due_.size(); left > 0 && stamping_.size() < kConcurrentStamps; --left) {
+    const auto next = due_.upper_bound(last_turn_);
+    last_turn_ = (next == due_.end() ? due_.begin() : next)->first;
+    if (stamping_.insert(last_turn_).second) tasks_.spawn(take_turn(last_turn_));
   }
+}
+
+Task<> OverwriteStamper::take_turn(InodeId file) {
+  co_await endpoint_.executor().sleep(1ms);  // the journal is still applying the change
+  while (backups_.is_being_written()) co_await endpoint_.executor().sleep(1s);
+  const std::int64_t ctime_ns = due_.extract(file).mapped();
+  (void)co_await stamp(file, ctime_ns).outcome();
+  stamping_.erase(file);
+  start_stamps();
 }
 
 Task<> OverwriteStamper::stamp(InodeId file, std::int64_t ctime_ns) {

@@ -28,7 +28,9 @@ class OverwriteStamper {
  private:
   // The overwrites of files that have been written since that time.
   std::vector<bus::Event> overwrites_in(const EventBlock& block, bus::EventPosition after, WallMs since) const;
-  Task<> stamp_due();
+  // Each file has its own task, because a file that snapshots keep sharing can take many seconds on slow disks.
+  void start_stamps();
+  Task<> take_turn(InodeId file);
   Task<> stamp(InodeId file, std::int64_t ctime_ns);
 
   const MasterState& state_;
@@ -39,6 +41,8 @@ class OverwriteStamper {
   WallMs backup_ = 0;
   std::set<InodeId> noted_;              // since that backup
   std::map<InodeId, std::int64_t> due_;  // with the stamps
+  std::set<InodeId> stamping_;           // these files have a task
+  InodeId last_turn_;
   TaskGroup tasks_;
 };
 

@@ -15,8 +15,8 @@ struct RestoredOverwriteTest : ClusterTest {
     cluster->kill_master();
     auto backup = cluster->copy_master();
     cluster->start_master();
-    return [this, backup = std::move(backup)] {
-      world.run_for(1min);
+    return [this, backup = std::move(backup)](Duration after = 1min) {
+      world.run_for(after);
       cluster->kill_master();
       ASSERT_TRUE(world.run(cluster->put_back_master(backup), 60s));
       cluster->adopt_epoch = 0;
@@ -50,6 +50,31 @@ TEST_F(RestoredOverwriteTest, TheNextLeaderStampsIt) {
   EXPECT_EQ(get("/f"), "new");
   EXPECT_NE(mtime_of("/f"), mtime_ms);
   EXPECT_EQ(doubts(), "");
+}
+
+TEST_F(RestoredOverwriteTest, ASlowStampDoesNotDelayOthers) {
+  start(3);
+  for (const char* path : {"/slow", "/f"}) ASSERT_TRUE(put(path, "old"));
+  const auto restore = back_up();
+  const std::int64_t mtime_ms = mtime_of("/f");
+  std::optional<ChunkHandle> slow;
+  network.set_message_faults([&slow](const std::string&, const std::string&, const bus::Frames& frames) {
+    const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
+    if (!envelope || envelope->kind != bus::TruncateChunk::kind) return bus::SimNetwork::Odds{};
+    const ChunkHandle stamped = bus::decode<bus::TruncateChunk>(frames.body).value().handle;
+    if (!slow) slow = stamped;
+    return bus::SimNetwork::Odds{.loss = stamped == *slow ? 1.0 : 0.0};
+  });
+  ASSERT_TRUE(put("/slow", "new"));
+  ASSERT_TRUE(world.run_until([&slow] { return slow.has_value(); }, 10s));
+  ASSERT_TRUE(put("/f", "new"));
+  world.run_for(20s);  // until then, the primary's own report could reach the restored master
+  network.set_message_faults({});
+
+  restore(0s);
+  world.run_for(90s);
+  EXPECT_EQ(get("/f"), "new");
+  EXPECT_NE(mtime_of("/f"), mtime_ms);
 }
 
 TEST_F(RestoredOverwriteTest, ARollbackWaitsUntilItIsKnown) {
