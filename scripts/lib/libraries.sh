@@ -17,10 +17,23 @@ copy_stripped() {
   "$strip" --strip-unneeded -o "$2" "$1"
 }
 
-# find_library SONAME USER: prints the path of the library that USER needs.
+# find_library SONAME USER: prints the path of Debian's library that USER needs. ldconfig points the link SONAME at the
+# newest version, which may come from elsewhere, such as the libstdc++ of a newer GCC.
 find_library() {
-  find "$root"/{usr/,}lib/"$machine"-linux-gnu/ -maxdepth 1 -name "$1" -print -quit 2>/dev/null | grep . ||
+  local link
+  link=$(find "$root"/{usr/,}lib/"$machine"-linux-gnu/ -maxdepth 1 -name "$1" -print -quit 2>/dev/null | grep .) ||
     die "$2 needs $1, which is not in $root"
+  if [ "$root" != / ]; then  # that root has only Debian's files, and no package database
+    echo "$link"
+  else
+    packaged_library "$(basename "$(realpath "$link")")" || packaged_library "$1.*" ||
+      die "$2 needs $1, which is not from a Debian package" "$link is $(realpath "$link")" "install Debian's package"
+  fi
+}
+
+# packaged_library PATTERN: prints the path of a library with such a name that belongs to a Debian package.
+packaged_library() {
+  { dpkg-query --search /{usr/,}lib/"$machine"-linux-gnu/"$1" 2>/dev/null || true; } | sed -n '1s/.*: //p' | grep .
 }
 
 # copy_license PACKAGE: copies the package's copyright file, and the licences that it refers to.

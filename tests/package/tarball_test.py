@@ -50,6 +50,15 @@ class Contents(unittest.TestCase):
         for name in ("libc6.copyright", "libzmq5.copyright", "libfuse3-dev.copyright", "LGPL-2.1"):
             self.assertIn(f"opt/gfs/share/licenses/{name}", names)
 
+    def test_each_library_is_a_file_of_a_debian_package(self):
+        listed = subprocess.check_output(["dpkg-query", "--search", "/*-linux-gnu/*.so*"], text=True).splitlines()
+        paths = [Path(line.rpartition(": ")[2]) for line in listed]
+        packaged = [path for path in paths if path.is_file() and not path.is_symlink()]
+        with tarfile.open(built("tar.gz")) as archive:
+            for one in (one for one in archive if one.name.startswith("opt/gfs/lib/")):
+                contents = [path.read_bytes() for path in packaged if path.stat().st_size == one.size]
+                self.assertTrue(archive.extractfile(one).read() in contents, one.name)
+
 
 class OnlyBusyBox(unittest.TestCase):
     def setUp(self):
