@@ -41,6 +41,7 @@ class Names(unittest.TestCase):
             self.assertNotRegex((piped.stdout + piped.stderr).decode(), name)
 
     def test_servers_are_shown_by_name(self):
+        harness.wait_for("the largest server", lambda: "largest" in self.cluster.status().get("room", {}))
         self.check("status")
         harness.wait_for("all members", lambda: len(self.cluster.json("gossip")) == 4)
         self.check("gossip")

@@ -14,6 +14,14 @@ namespace {
 using bus::meaning_of;
 using Status = bus::ClusterStatus::Reply;
 
+// The master names the server. In a pipe it has its address instead, like the fullest server.
+std::string describe_largest_loss(Session& session, bus::ClusterStatus::Room room) {
+  if (!session.out().to_terminal() && !room.largest.empty()) {
+    if (const Result<bus::ServerInfo> server = choose_server(session, room.largest)) room.largest = server->address;
+  }
+  return bus::describe_largest_loss(room);
+}
+
 Result<int> run_status(Session& session, const Arguments&) {
   Output& out = session.out();
   auto ask = [](Filesystem& filesystem) { return filesystem.status(); };
@@ -70,7 +78,7 @@ Result<int> run_status(Session& session, const Arguments&) {
     (out.to_terminal() ? fields : added).emplace_back("space", fmt::format("{}", fmt::join(shares, "  ")));
   if (!diagnosis.page.empty()) (out.to_terminal() ? fields : added).emplace_back("page", out.name(diagnosis.page));
   if (s.room.known) {
-    const std::string loss = bus::describe_largest_loss(s.room);
+    const std::string loss = describe_largest_loss(session, s.room);
     const std::string room =
         fmt::format("{} free for files{}{}", format_size(s.room.free), loss.empty() ? "" : "; ", loss);
     (out.to_terminal() ? fields : added).emplace_back("room", out.name(room));
