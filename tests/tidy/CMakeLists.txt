@@ -5,7 +5,7 @@ add_test(NAME tidy_finds_what_it_should COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURC
 add_test(NAME tidy_batches COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/batches_test.py)
 add_test(NAME tidy_protocol COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/protocol.py ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy_prose_is_wrapped COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/prose.py ${PROJECT_SOURCE_DIR})
-foreach(name clang_tidy mutants prose summary)
+foreach(name clang_tidy configure mutants prose summary)
   add_test(NAME tidy_${name} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
 endforeach()
 if(NOT GFS_SANITIZE)
