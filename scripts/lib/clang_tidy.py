@@ -19,7 +19,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).parents[2] / "cmake"))
 from batches import Source, first_fit  # noqa: E402
 
-TIDY = "clang-tidy-19"
+TIDY = "clang-tidy-22"
 PATTERNS = ["*.c", "*.cc", "*.h", "*.hpp"]
 INCLUDE_PATH = [Path("."), Path("client_cli/c")]
 FLAGS = ["-DGFS_MUTANTS", '-DGFS_VERSION="0"', '-DGFS_SOURCE_DIR="."', "-DMSGPACK_NO_BOOST", "-DFMT_SHARED",
