@@ -290,6 +290,13 @@ class Rules(unittest.TestCase):
             self.assertNotEqual(self.cluster.cli("--timeout", "1s", *command, key=key, check=False).returncode, 0)
 
 
+def load_tests(loader, tests, _):
+    """GFS_E2E_SHARE, from 1 to 3, selects every third rule."""
+    if share := os.environ.get("GFS_E2E_SHARE"):
+        return loader.suiteClass(map(Rules, loader.getTestCaseNames(Rules)[int(share) - 1::3]))
+    return tests
+
+
 if __name__ == "__main__":
     if sys.argv[1:2] == ["--inside"]:
         unittest.main(argv=sys.argv[1:], verbosity=2)
