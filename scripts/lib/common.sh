@@ -101,27 +101,23 @@ build() {
 
 # Parts of build, with its variables.
 configure() {
-  local stamp=build/$preset/configured
+  local stamp=build/$preset/configured began
   ! is_configured "$@" || return 0
-  mkdir -p "build/$preset"
+  began=$(date +%s.%N)
   rm -f "$stamp"
-  touch "$stamp.next"  # a source that changes from now on is newer
-  cmake --preset "$preset" "$@" >"$log" 2>&1 && mv "$stamp.next" "$stamp" && return
-  cat "$log" >&2
-  die "configuring build/$preset failed" "see above"
+  if ! cmake --preset "$preset" "$@" >"$log" 2>&1; then
+    cat "$log" >&2
+    die "configuring build/$preset failed" "see above"
+  fi
+  configuration "$@" >"$stamp"
+  touch --date="@$began" "$stamp"  # a source that has changed meanwhile is newer
 }
-# Configuring reads all sources to form the batches, which takes longer than a build that has nothing to do. Ninja itself
-# notices changed CMake files and new sources, but not these changes.
+configuration() { echo "$*" && cksum "build/$preset/CMakeCache.txt"; }
+# Configuring reads all sources to form the batches, which takes longer than a build that has nothing to do.
 is_configured() {
-  local -A wanted=()
-  local option name
-  [ -e "$stamp" ] && [ -e "build/$preset/build.ninja" ] || return 1
-  for option in "${@#-D}"; do wanted[${option%%=*}]=${option#*=}; done
-  for name in "${!wanted[@]}"; do
-    [ "$(sed -n "s/^$name:[A-Z]*=//p" "build/$preset/CMakeCache.txt")" = "${wanted[$name]}" ] || return 1
-  done
-  [ -z "$(find . -xdev \( -path ./build -o -path ./.git -o -path ./gfs-data \) -prune -o -newer "$stamp" \
-    \( -name '*.cc' -o -name '*.h' -o -name CMakePresets.json \) -print -quit)" ]
+  [ -e "$stamp" ] && [ -e "build/$preset/build.ninja" ] && [ "$(<"$stamp")" = "$(configuration "$@" 2>&1)" ] &&
+    [ -z "$(find . -xdev \( -path ./build -o -path ./.git -o -path ./gfs-data \) -prune -o -newer "$stamp" \
+      \( -name '*.cc' -o -name '*.h' -o -name 'CMake*' -o -path './cmake/*' \) -print -quit)" ]
 }
 compile() {
   with_progress "Building build/$preset" "$log" "${fast_malloc[@]}" NINJA_STATUS='[%f/%t] ' \

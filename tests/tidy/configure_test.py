@@ -11,9 +11,6 @@ ROOT = Path(__file__).resolve().parents[2]
 PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(empty LANGUAGES NONE)
 file(APPEND ${PROJECT_SOURCE_DIR}/runs "${GFS_TESTS}\\n")
-if(EXISTS ${PROJECT_SOURCE_DIR}/broken)
-  message(FATAL_ERROR "broken")
-endif()
 """
 
 
@@ -24,7 +21,8 @@ class Configure(unittest.TestCase):
         shutil.copy(ROOT / "CMakePresets.json", self.root)
         (self.root / "CMakeLists.txt").write_text(PROJECT)
         (self.root / "source.cc").touch()
-        self.assertEqual(self.build("-DGFS_TESTS=none"), ["none"])
+        self.assertEqual(self.build("-DGFS_TESTS=unit"), ["unit"])
+        self.assertEqual(self.build(), ["unit"])
 
     def build(self, *options, status=0):
         """Returns the value of GFS_TESTS in each run of CMake."""
@@ -36,20 +34,29 @@ class Configure(unittest.TestCase):
         return runs.read_text().split()
 
     def test_only_a_changed_option_counts(self):
-        self.assertEqual(self.build("-DGFS_TESTS=none"), [])
-        self.assertEqual(self.build(), ["all"])
         self.assertEqual(self.build(), [])
         self.assertEqual(self.build("-DGFS_TESTS=system"), ["system"])
+        self.assertEqual(self.build("-DGFS_TESTS=system"), [])
 
     def test_a_changed_source_counts(self):
         os.utime(self.root / "source.cc")
-        self.assertEqual(self.build("-DGFS_TESTS=none"), ["none"])
-        self.assertEqual(self.build("-DGFS_TESTS=none"), [])
+        self.assertEqual(self.build(), ["unit"])
+        self.assertEqual(self.build(), [])
 
-    def test_a_failure_is_tried_again(self):
-        (self.root / "broken").touch()
+    def test_a_changed_or_missing_cache_counts(self):
+        cache = self.root / "build/release/CMakeCache.txt"
+        subprocess.run(["cmake", "-DCMAKE_BUILD_TYPE=Debug", cache.parent], capture_output=True, check=True)
+        self.build()
+        self.assertRegex(cache.read_text(), r"CMAKE_BUILD_TYPE:\w+=Release")
+        cache.unlink()
+        self.build()
+        self.assertTrue(cache.exists())
+
+    def test_an_error_of_cmake_leaves_the_batches_on(self):
+        (self.root / "CMakeLists.txt").write_text(PROJECT + "typo()\n")
         for _ in range(2):
-            self.assertEqual(self.build("-DGFS_TESTS=all", status=1), ["all"])
+            self.assertEqual(self.build(status=1), ["unit"])
+        self.assertRegex((self.root / "build/release/CMakeCache.txt").read_text(), r"GFS_BATCHES:\w+=ON")
 
 
 if __name__ == "__main__":
