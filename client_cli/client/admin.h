@@ -54,7 +54,7 @@ class Admin {
   Task<> set_snapshot_schedule(std::string path, Duration every, std::uint32_t keep);
   Task<std::vector<bus::ListSnapshotSchedules::Schedule>> snapshot_schedules();
 
-  // The sessions of writable mounts. Evicting one fences it and releases its locks.
+  // The sessions of mounts. Evicting one fences it and releases its locks.
   Task<std::vector<bus::ListMounts::Mount>> mounts();
   Task<> evict_mount(std::uint64_t mount);
 

@@ -1,5 +1,5 @@
 // Reports the files that stay open on a mount to the leader, so that they do not expire. This needs no session, and so it
-// also works for a read-only mount.
+// also works with a `reader` key.
 #pragma once
 
 #include "client_cli/mount/files/open_files.h"

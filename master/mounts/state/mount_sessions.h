@@ -1,4 +1,4 @@
-// MountSessions: the sessions of writable mounts, the results of their latest batches, and their locks.
+// MountSessions: the sessions of mounts, the results of their latest batches, and their locks.
 //
 // For each file, either one session has the token and decides about locks on its own, or the table has the exact locks
 // of every session. Locks may outlive their file; the session releases them.

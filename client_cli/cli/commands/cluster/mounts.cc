@@ -91,12 +91,12 @@ const Command kMounts{
     .name = "mounts",
     .group = "Mounts",
     .usage = "",
-    .summary = "list the writable mounts of the cluster",
+    .summary = "list the mounts of the cluster",
     .help =
-        "Lists the sessions of gfs-mount. A read-only mount has no session. A mount is\n"
-        "`silent` if it has not renewed its lease for 10 seconds. OPEN and LOCKED count\n"
-        "files. Piped output is tab-separated, with SEEN in milliseconds and without\n"
-        "VERSION. --json has the version, the key and more counters.\n"
+        "Lists the sessions of gfs-mount. A mount with a `reader` key has none. A mount\n"
+        "is `silent` if it has not renewed its lease for 10 seconds. OPEN and LOCKED\n"
+        "count files. Piped output is tab-separated, with SEEN in milliseconds and\n"
+        "without VERSION. --json has the version, the key and more counters.\n"
         "To mount the cluster, use the program gfs-mount.\n"
         "Example: mounts",
     .options = {},
