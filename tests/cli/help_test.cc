@@ -111,6 +111,7 @@ TEST(CommandSearch, TheBestMatchDoesTheTask) {
       {{"Quotas"}, "setpolicy"},
       {{"undelete"}, "trash restore"},
       {{"webhook"}, "watch"},
+      {{"browser"}, "s3 key add"},
       {{"drain"}, "server drain"},
       {{"salvage"}, "get"},
       {{"crc32c"}, "checksum"},

@@ -77,6 +77,7 @@ const std::vector<Synonyms> kSynonyms{
     {"login connect", {&kJoin}},
     {"encrypt encryption security tls", {&kKeyInit, &kKeyRequire}},
     {"share", {&kS3Public, &kKeyInvite}},
+    {"browser web page gui", {&kS3KeyAdd, &kDemo}},
     {"install format", {&kSetup, &kDemo}},
     {"update", {&kUpgradeFinalize, &kPut, &kGet}},
     {"umount unmount fuse", {&kMounts, &kMountsEvict}},

@@ -192,6 +192,7 @@ const Command kS3KeyAdd{
         "Prints the access key and its secret. The cluster knows it as the key NAME, so\n"
         "`key ls` shows it and `key revoke` revokes it. The bucket and the secret file\n"
         "are created if they are missing. All gateways need the same secret file.\n"
+        "The key also signs in to the web page for files, which `gfs-s3 --page` serves.\n"
         "Example: s3 key add backup --bucket restic",
     .options = {{0, "bucket", "BUCKET", "restrict the key to this bucket"},
                 {0, "read-only", "", "allow no changes"},
