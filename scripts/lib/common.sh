@@ -112,7 +112,8 @@ configure() {
   configuration "$@" >"$stamp"
   touch --date="@$began" "$stamp"  # a source that has changed meanwhile is newer
 }
-configuration() { echo "$*" && cksum "build/$preset/CMakeCache.txt"; }
+# The paths are included, because the build files name them: a copy of the checkout would build the original.
+configuration() { echo "$*" && realpath . "$(command -v cmake)" && cksum "build/$preset/CMakeCache.txt"; }
 # Configuring reads all sources to form the batches, which takes longer than a build that has nothing to do.
 is_configured() {
   [ -e "$stamp" ] && [ -e "build/$preset/build.ninja" ] && [ "$(<"$stamp")" = "$(configuration "$@" 2>&1)" ] &&

@@ -24,12 +24,12 @@ class Configure(unittest.TestCase):
         self.assertEqual(self.build("-DGFS_TESTS=unit"), ["unit"])
         self.assertEqual(self.build(), ["unit"])
 
-    def build(self, *options, status=0):
+    def build(self, *options, status=0, path=os.environ["PATH"]):
         """Returns the value of GFS_TESTS in each run of CMake."""
         runs = self.root / "runs"
         runs.write_text("")
         done = subprocess.run(["bash", "-c", 'source scripts/lib/common.sh; build "$@" release', "build", *options],
-                              cwd=self.root, capture_output=True, text=True)
+                              cwd=self.root, env={**os.environ, "PATH": path}, capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stderr)
         return runs.read_text().split()
 
@@ -39,9 +39,38 @@ class Configure(unittest.TestCase):
         self.assertEqual(self.build("-DGFS_TESTS=system"), [])
 
     def test_a_changed_source_counts(self):
-        os.utime(self.root / "source.cc")
+        (self.root / "cmake").mkdir()
+        for name in ("source.cc", "header.h", "cmake/batches.py"):
+            with self.subTest(name):
+                (self.root / name).touch()
+                self.assertEqual(self.build(), ["unit"])
+                self.assertEqual(self.build(), [])
+
+    def test_a_source_that_changes_while_cmake_runs_counts(self):
+        (self.root / "CMakeLists.txt").write_text(PROJECT + "file(TOUCH ${PROJECT_SOURCE_DIR}/source.cc)\n")
+        for _ in range(2):
+            self.assertEqual(self.build(), ["unit"])
+
+    def test_a_copy_of_the_checkout_does_not_build_the_original(self):
+        copy = Path(self.enterContext(tempfile.TemporaryDirectory())) / "copy"
+        self.root = shutil.copytree(self.root, copy)
+        self.build(status=1)
+
+    def test_another_cmake_counts_and_an_old_one_is_refused(self):
+        wrapper = self.root / "bin/cmake"
+        wrapper.parent.mkdir()
+        path = f"{wrapper.parent}:{os.environ['PATH']}"
+        wrapper.write_text(f'#!/bin/sh\nexec "{shutil.which("cmake")}" "$@"\n')
+        wrapper.chmod(0o755)
+        self.assertEqual(self.build(path=path), ["unit"])
+        wrapper.write_text("#!/bin/sh\necho cmake version 3.25.1\n")
+        done = subprocess.run(["bash", "-c", "source scripts/lib/common.sh; install_packages"], cwd=self.root,
+                              env={**os.environ, "PATH": path}, capture_output=True, text=True)
+        self.assertIn("gfs needs cmake 4.4 or newer", done.stderr)
+
+    def test_missing_build_files_count(self):
+        (self.root / "build/release/build.ninja").unlink()
         self.assertEqual(self.build(), ["unit"])
-        self.assertEqual(self.build(), [])
 
     def test_a_changed_or_missing_cache_counts(self):
         cache = self.root / "build/release/CMakeCache.txt"
