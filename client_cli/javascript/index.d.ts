@@ -10,6 +10,7 @@
  *
  * No call blocks the event loop or Node's thread pool. An idle client does not keep the process alive.
  */
+/// <reference types="node" />
 import type { Readable, Writable } from "node:stream";
 
 /** A string is written as UTF-8. */

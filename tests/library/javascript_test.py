@@ -142,7 +142,7 @@ class JavaScript(unittest.TestCase):
         self.assertRegex(errors, r"/none/libgfs\.so\.0.*Install the Debian package gfs")
 
     def test_types(self) -> None:
-        self.install("typescript@5", "@types/node@20")
+        self.install("typescript@7", "@types/node@26")
         compiler = "node_modules/typescript/bin/tsc"
         self.run_program(compiler, "--noEmit", "--strict", "--target", "es2022", "--module", "nodenext", "types.mts",
                          seconds=120)

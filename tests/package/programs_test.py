@@ -1,9 +1,10 @@
-"""The programs of the manual in four languages, on a fresh Debian 12 that has the packages and Debian's own compilers
-and interpreters. It has no build of gfs: only a clone for pip, and the folder of the JavaScript package.
+"""The programs of the manual in four languages, on a fresh Debian 12 that has the packages, Debian's own compilers
+and Python, and Node.js. It has no build of gfs: only a clone for pip, and the folder of the JavaScript package.
 
 scripts/package makes the packages first.
 """
 
+import shutil
 import subprocess
 import sys
 import unittest
@@ -14,7 +15,7 @@ from package_test import packages
 sys.path.append(str(ROOT / "tests/library"))
 from manual_programs import PRINTS, source_of  # noqa: E402
 
-TOOLS = ("g++", "pkgconf", "git", "python3-pip", "python3-venv", "nodejs")
+TOOLS = ("g++", "pkgconf", "git", "python3-pip", "python3-venv")
 FLAGS = "$(pkg-config --cflags --libs gfs)"
 # By language: the program's file, and what builds and runs it.
 WAYS = {
@@ -30,6 +31,7 @@ class Programs(unittest.TestCase):
     def test_each_runs_with_the_installed_library(self) -> None:
         with Switch() as switch, Machine() as machine:
             machine.install(packages(), *TOOLS)
+            shutil.copy(shutil.which("node"), machine.root / "usr/local/bin")  # Debian's is too old
             home = machine.root / "root"
             subprocess.run(["git", "clone", "--quiet", ROOT.as_uri(), home / "gfs"], check=True)
             (tarball,) = (ROOT / "build/packages").glob("gfs-*.tgz")
