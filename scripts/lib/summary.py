@@ -114,10 +114,9 @@ def left_out(report: Path, tests: list[Test]) -> list[str]:
 
 
 def kind_of(name: str, labels: list[str]) -> str:
-    for label, kind in KINDS.items():
-        if label in labels:
-            return kind
-    return "shares of long series of seeds and matrices" if SHARE.search(name) else "other tests"
+    if SHARE.search(name):
+        return "shares of long series of seeds and matrices"
+    return next((kind for label, kind in KINDS.items() if label in labels), "other tests")
 
 
 def duration(seconds: int) -> str:

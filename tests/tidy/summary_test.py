@@ -31,7 +31,7 @@ class Summary(unittest.TestCase):
             Path(top, "CTestTestfile.cmake").write_text(
                 f"add_test(one {program} -u script.py)\nset_tests_properties(one PROPERTIES SKIP_RETURN_CODE 77)\n"
                 "add_test(two /bin/true)\nadd_test(three /bin/false)\nadd_test(four_share_1 /bin/false)\n"
-                "set_tests_properties(three PROPERTIES LABELS processes)\n")
+                "set_tests_properties(three four_share_1 PROPERTIES LABELS processes)\n")
             run = f"""set -euo pipefail; source "{LIB}/phases.sh"; begin_phases report
                 build() {{ {build}; }}; background_phase build build
                 ctest --show-only=json-v1 >report/tests.json
