@@ -3,6 +3,7 @@
 
 #include "base/encoding/packing.h"
 #include "client_cli/client/cluster/links.h"
+#include "client_cli/client/cluster/long_poll.h"
 #include "client_cli/client/cluster/trees.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/io/open_file.h"
@@ -449,13 +450,8 @@ Task<FileInfo> Filesystem::set_ack(std::string path, bus::AckMode ack) {
 }
 
 Task<bus::ReadEvents::Reply> Filesystem::read_events(bus::ReadEvents ask) {
-  const Context& context = parts_->context;
-  // The master may wait for `wait_ms` before it answers, and the answer may take as long as any other.
-  const Duration patience = std::chrono::milliseconds(ask.wait_ms) + context.settings.call_deadline;
-  const Instant deadline = context.executor.now() + std::max(context.settings.deadline, patience);
   ask.lz4 = true;
-  bus::ReadEvents::Reply reply = co_await parts_->context.master.ask(std::move(ask), "read events", deadline,
-                                                                     MasterClient::AnswerFrom::master, patience);
+  bus::ReadEvents::Reply reply = co_await long_poll(parts_->context, std::move(ask), "read events");
   if (reply.unpacked == 0) co_return reply;
   if (reply.unpacked > kEventsMax)
     co_await fail(Code::malformed, "the master sent {} bytes of compressed events", reply.unpacked);

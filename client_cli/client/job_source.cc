@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "client_cli/client/cluster/long_poll.h"
 #include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::client {
@@ -93,12 +94,9 @@ Task<> JobSource::report_all() {
 }
 
 Task<bool> JobSource::wait_for_turn(InodeId inode, Duration longest) {
-  Context& context = filesystem_.parts().context;
-  const Duration patience = longest + context.settings.call_deadline;
-  const Instant deadline = context.executor.now() + std::max(context.settings.deadline, patience);
   bus::WaitForTurn ask{inode, settings_.group, member_, static_cast<std::uint32_t>(to_ms(longest))};
-  const bus::WaitForTurn::Reply reply = co_await context.master.ask(std::move(ask), "wait for jobs", deadline,
-                                                                    MasterClient::AnswerFrom::master, patience);
+  const bus::WaitForTurn::Reply reply =
+      co_await long_poll(filesystem_.parts().context, std::move(ask), "wait for jobs");
   co_return reply.turn;
 }
 
