@@ -126,9 +126,8 @@ Task<> JobSource::announce_leaving(InodeId inode) {
   (void)co_await context.master.ask(std::move(ask), "leave the group", deadline, MasterClient::AnswerFrom::master)
       .outcome();
   if (!has_failed_ || !has_announced_) co_return;
-  // The master reports a member that starts and never leaves. It needs a new id, because late reports of a member that
-  // has left are ignored.
-  bus::ReportWorker report{inode, settings_.group, filesystem_.new_client(), bus::kKeepDue};
+  // A report without a member leaves the group running with no worker, so health reports it unless another starts.
+  bus::ReportWorker report{inode, settings_.group, ClientId(), bus::kKeepDue};
   (void)co_await context.master.ask(std::move(report), "report a failure", deadline, MasterClient::AnswerFrom::master)
       .outcome();
 }

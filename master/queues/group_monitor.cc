@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t kMembersMax = 4096;  // that are counted in one group
 constexpr std::size_t kMarksMax = 64;
 constexpr std::size_t kArrivalsCompared = 16;  // the file with the lowest number may have been rewritten
-constexpr Duration kLookTime = 5s, kFirstRequestWithin = 2s;
+constexpr Duration kLookTime = 5s;
 
 }  // namespace
 
@@ -18,25 +18,12 @@ void GroupMonitor::note_member(const Key& key, ClientId member, Duration lasts) 
   observed_[key].requested = now();
   std::map<ClientId, Member>& members = observed_[key].members;
   if (members.size() >= kMembersMax && !members.contains(member)) return;
-  Member& known = members.try_emplace(member, Member{.joined = executor_.now()}).first->second;
-  known.heard = executor_.now();
-  known.until = std::max(known.until, known.heard + lasts);
+  Instant& until = members[member].until;
+  until = std::max(until, executor_.now() + lasts);
 }
 
-void GroupMonitor::note_report(const Key& key, ClientId member) {
-  // The first report can overtake the member's first request for work.
-  note_member(key, member, kFirstRequestWithin);
-  const auto found = observed_.find(key);
-  if (found != observed_.end() && found->second.members.contains(member)) found->second.members[member].reports = true;
-}
-
-bool GroupMonitor::note_left(const Key& key, ClientId member) {
-  const auto found = observed_.find(key);
-  if (found == observed_.end()) return false;
-  const auto left = found->second.members.extract(member);
-  return left && std::ranges::any_of(found->second.members, [&left](const auto& other) {
-           return other.second.reports && other.second.heard > left.mapped().joined;
-         });
+void GroupMonitor::note_left(const Key& key, ClientId member) {
+  if (const auto found = observed_.find(key); found != observed_.end()) found->second.members.erase(member);
 }
 
 void GroupMonitor::note_progress(const Key& key) {

@@ -24,9 +24,7 @@ class GroupMonitor {
 
   // The member counts as a consumer for at least this long.
   void note_member(const Key& key, ClientId member, Duration lasts);
-  void note_report(const Key& key, ClientId member);
-  // Returns whether a member remains that reports, and that has been heard since this one joined.
-  bool note_left(const Key& key, ClientId member);
+  void note_left(const Key& key, ClientId member);
   void note_progress(const Key& key);
   // A member of a group on a file has looked for records. If it finds none twice, the rest of the file has none.
   void note_look(const Key& key);
@@ -55,8 +53,6 @@ class GroupMonitor {
   struct Member {
     Instant until{};
     std::uint64_t first = 0;
-    Instant joined{}, heard{};
-    bool reports = false;  // it has promised to announce its end
   };
   // The file had this size at this time.
   struct SizeMark {

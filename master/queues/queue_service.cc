@@ -174,9 +174,9 @@ bus::TakeFiles::Reply QueueService::see(const bus::TakeFiles& ask) const {
 Task<bus::WaitForTurn::Reply> QueueService::wait(bus::WaitForTurn ask, bus::Caller) {
   const ConsumerGroups::Key key{ask.inode, ask.group};
   if (ask.leaving) {
-    const bool others_remain = monitor_.note_left(key, ask.member);
+    monitor_.note_left(key, ask.member);
     turns_.leave(key, ask.member);
-    if (on_leaving) co_await on_leaving(key, ask.member, others_remain);
+    if (on_leaving) co_await on_leaving(key, ask.member);
     co_return bus::WaitForTurn::Reply{};
   }
   if (state_.directory_groups().find(key) == nullptr && state_.groups().find(ask.inode, ask.group) == nullptr)

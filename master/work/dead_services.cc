@@ -19,8 +19,10 @@ void DeadServices::review(WorkReview& review) {
   using enum WorkService::Presence;
   if (began_ == 0) began_ = review.now;
   std::erase_if(heard_, [&review](const auto& one) { return review.now - one.second > kDiedAfter; });
+  std::erase_if(workers_, [&review](const auto& one) { return review.now - one.second > kMissingAfter; });
   for (const auto& [subject, service] : review.state.work().services()) {
     if (service.presence == stopped) continue;
+    if (review.now - began_ > kMissingAfter) review_workers(review, subject, service);
     const WallMs heard = last_heard(subject);
     if (service.presence == running) {
       if (const WallMs since = std::max(heard, began_); review.now - since > kMissingAfter)
@@ -40,6 +42,12 @@ void DeadServices::review(WorkReview& review) {
     const bool is_gateway = subject.type == WorkSubject::Type::gateway;
     review.add(alarm, fmt::format("{} {} ago", is_gateway ? "vanished" : "lost its last worker", spoken_ms(gone)));
   }
+}
+
+void DeadServices::review_workers(WorkReview& review, const WorkSubject& subject, const WorkService& group) const {
+  std::vector<ClientId> silent = group.workers;
+  std::erase_if(silent, [this](ClientId one) { return workers_.contains(one); });
+  if (!silent.empty()) review.changes.push_back({.subject = subject, .silent = std::move(silent)});
 }
 
 // Workers of older versions send no reports, but they keep a group alive.

@@ -46,10 +46,7 @@ class WorkMonitor {
   // Reflects all ops that are applied.
   const std::vector<Stoppage>& stoppages();
   void note_heard(const WorkSubject& service) { services_.note_heard(service, from_.journal.now()); }
-  void note_worker(const WorkSubject& group, ClientId member) {
-    note_heard(group);
-    from_.groups.note_report({group.inode, group.name}, member);
-  }
+  void note_worker(ClientId worker) { services_.note_worker(worker, from_.journal.now()); }
   // Returns the op that confirms the events of a code, or retires its services. nullopt: the code reports a condition.
   std::optional<NoteWorkOp> acknowledge(std::string_view code);
 

@@ -42,16 +42,19 @@ Task<bus::Done> WorkReports::report_worker(bus::ReportWorker ask, bus::Caller /*
   if (std::ranges::count(left_, ask.member) == 0) {
     change.has_presence = true;
     change.presence = WorkService::Presence::running;
-    monitor_.note_worker(change.subject, ask.member);
+    change.joined = ask.member;
+    monitor_.note_heard(change.subject);
+    if (std::ranges::count(state_.work().changed(change, 0).workers, ask.member) > 0) monitor_.note_worker(ask.member);
   }
   co_await record(std::move(change));
   co_return bus::Done{};
 }
 
-Task<> WorkReports::note_leaving(WorkSubject group, ClientId member, bool others_remain) {
+Task<> WorkReports::note_leaving(WorkSubject group, ClientId member) {
+  if (member.nil()) co_return;
   left_.push_back(member);
   if (left_.size() > kLeftMembersKept) left_.pop_front();
-  if (!others_remain) co_await record({.subject = std::move(group), .has_presence = true});
+  co_await record({.subject = std::move(group), .left = member});
 }
 
 Task<bus::ReportWatcher::Reply> WorkReports::report_watcher(bus::ReportWatcher ask, bus::Caller caller) {

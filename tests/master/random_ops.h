@@ -181,8 +181,9 @@ class RandomOps {
     const WorkSubject subject{static_cast<WorkSubject::Type>(random_.below(6)), InodeId{random_.below(5)}, "g"};
     const WorkAlarm alarm{static_cast<WorkAlarm::Kind>(random_.below(10)), subject};
     if (random_.chance(0.3)) return NoteWorkOp{.cleared = {alarm}, .forgotten = {subject}};
-    const ServiceChange change{subject, true, static_cast<WorkService::Presence>(random_.below(4)), time_,
-                               static_cast<WallMs>(random_.below(3) * 1000) - 1};
+    ServiceChange change{subject, true, static_cast<WorkService::Presence>(random_.below(4)), time_,
+                         static_cast<WallMs>(random_.below(3) * 1000) - 1};
+    (random_.chance(0.7) ? change.joined : change.left) = ClientId::random(random_);
     return NoteWorkOp{.services = {change}, .raised = {{alarm, 7}}, .dead_letters = {{alarm, 1}}};
   }
 

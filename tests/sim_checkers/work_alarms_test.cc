@@ -271,6 +271,7 @@ TEST_F(WorkAlarms, AWorkerThatLeavesAfterAFailureHasDied) {
 TEST_F(WorkAlarms, ACleanStopCoversAnEarlierWorkerButNotAnotherOne) {
   start_worker("/a");
   start_worker("/a");  // the first one vanishes
+  world.run_for(40s);
   stop_worker();
   start_worker("/b");
   {
@@ -280,6 +281,42 @@ TEST_F(WorkAlarms, ACleanStopCoversAnEarlierWorkerButNotAnotherOne) {
     stop_worker();
   }
   EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /b"));
+}
+
+TEST_F(WorkAlarms, ABriefWorkerDoesNotCoverOneThatVanishesAfterIt) {
+  start_worker("/a");
+  {
+    client::JobFeed brief(admin(), "/a", {.group = "g"});
+    ASSERT_TRUE(run(brief.begin()));
+    world.run_for(2s);
+    ASSERT_TRUE(run(brief.leave()));
+  }
+  world.run_for(7s);
+  feed.reset();
+  EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /a"));
+}
+
+TEST_F(WorkAlarms, ACleanStopJustAfterAnElectionDoesNotCoverAnotherWorker) {
+  start_worker("/a");
+  {
+    client::JobFeed other(admin(), "/a", {.group = "g"});
+    ASSERT_TRUE(run(other.begin()));
+    world.run_for(1s);
+    elect();
+    stop_worker();
+  }
+  EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /a"));
+}
+
+TEST_F(WorkAlarms, WorkersThatAllStopCleanlyRaiseNothingAlsoAfterAnElection) {
+  std::deque<client::JobFeed> feeds;
+  for (std::size_t i = 0; i < master::WorkService::kWorkersMax + 2; ++i)
+    ASSERT_TRUE(run(feeds.emplace_back(admin(), "/a", client::GroupSettings{.group = "g"}).begin()));
+  world.run_for(1min);
+  elect();
+  for (client::JobFeed& one : feeds) ASSERT_TRUE(run(one.leave()));
+  feeds.clear();
+  EXPECT_THAT(alerts_within(7min), IsEmpty());
 }
 
 TEST_F(WorkAlarms, OnlyANewGatewayThatVanishesHasDied) {

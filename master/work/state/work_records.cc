@@ -30,6 +30,20 @@ bool is_valid_row(const WorkRow& row) {
                              is_time);
 }
 
+void change_workers(WorkService& group, const ServiceChange& change) {
+  std::vector<ClientId>& workers = group.workers;
+  std::erase_if(workers,
+                [&change](ClientId one) { return one == change.left || std::ranges::count(change.silent, one) > 0; });
+  if (!change.joined.nil() && workers.size() < WorkService::kWorkersMax &&
+      std::ranges::count(workers, change.joined) == 0)
+    workers.push_back(change.joined);
+  if (!change.left.nil() && workers.empty()) {
+    group.presence = WorkService::Presence::stopped;
+    group.missing_since = 0;
+  }
+  if (group.presence == WorkService::Presence::stopped) workers.clear();
+}
+
 }  // namespace
 
 Result<> WorkRecords::check_source(InodeId directory, std::string_view scope) const {
@@ -67,6 +81,7 @@ WorkService WorkRecords::changed(const ServiceChange& change, WallMs now) const 
     next.presence = change.presence;
     next.missing_since = change.missing_since;
   }
+  change_workers(next, change);
   if (change.due > 0 && next.due == 0) next.first_backlog_since = now;
   if (change.due == 0 || change.caught_up) next.first_backlog_since = 0;
   if (change.due >= 0) next.due = change.due;

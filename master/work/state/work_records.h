@@ -61,6 +61,7 @@ struct ExpectedSource {
 struct WorkService {
   // On disk: append, never reorder.
   enum class Presence : std::uint8_t { stopped, running, missing };
+  static constexpr std::size_t kWorkersMax = 64;  // further workers are recorded when there is room
 
   Presence presence = Presence::stopped;
   WallMs missing_since = 0;
@@ -70,8 +71,9 @@ struct WorkService {
   std::vector<std::string> kinds = {};
   bus::GroupRules patterns = {};
   std::string path = {};
+  std::vector<ClientId> workers = {};  // of a group: those that report, and have neither left nor fallen silent
   bool operator==(const WorkService&) const = default;
-  GFS_FIELDS(presence, missing_since, due, first_backlog_since, failing, kinds, patterns, path);
+  GFS_FIELDS(presence, missing_since, due, first_backlog_since, failing, kinds, patterns, path, workers);
 };
 
 // Sets some fields of a WorkService. Each has a default that keeps the present value.
@@ -87,8 +89,11 @@ struct ServiceChange {
   std::vector<std::string> kinds = {};
   bus::GroupRules patterns = {};
   std::string path = {};
+  ClientId joined = {};
+  ClientId left = {};  // the group is stopped if no worker remains
+  std::vector<ClientId> silent = {};
   GFS_FIELDS(subject, has_presence, presence, missing_since, due, caught_up, deliveries, has_selection, kinds, patterns,
-             path);
+             path, joined, left, silent);
 };
 
 class WorkRecords {
