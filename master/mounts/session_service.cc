@@ -49,8 +49,8 @@ void SessionService::observe(Sheet& sheet) const {
       sum.*field += one.*field;
     silent += leases_.expired(mount) ? 1 : 0;
   }
-  sheet.gauge("gfs_mounts", "Sessions of mounts, by the state of their lease.",
-              state_.mounts().all().size() - silent, {{"state", "alive"}});
+  sheet.gauge("gfs_mounts", "Sessions of mounts, by the state of their lease.", state_.mounts().all().size() - silent,
+              {{"state", "alive"}});
   sheet.gauge("gfs_mounts", {}, silent, {{"state", "silent"}});
   sheet.gauge("gfs_mount_locked_files", "Files on which a mount has a lock or the token.",
               state_.mounts().locked_files());
