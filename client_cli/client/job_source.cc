@@ -128,7 +128,8 @@ Task<> JobSource::announce_leaving(InodeId inode) {
   if (!has_failed_ || !has_announced_) co_return;
   // A report without a member leaves the group running with no worker, so health reports it unless another starts.
   bus::ReportWorker report{inode, settings_.group, ClientId(), bus::kKeepDue};
-  (void)co_await context.master.ask(std::move(report), "report a failure", deadline, MasterClient::AnswerFrom::master)
+  const Instant later = context.executor.now() + kGoodbyeWithin;  // a slow disk can use up the first deadline
+  (void)co_await context.master.ask(std::move(report), "report a failure", later, MasterClient::AnswerFrom::master)
       .outcome();
 }
 

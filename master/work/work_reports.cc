@@ -102,6 +102,11 @@ Task<> WorkReports::record(ServiceChange change, std::uint32_t dead_letters) {
   NoteWorkOp op;
   if (dead_letters > 0) op.dead_letters.push_back({{WorkAlarm::Kind::dead_letters, change.subject}, dead_letters});
   op.services.push_back(std::move(change));
+  co_await detached(commits_, commit(std::move(op)));
+}
+
+// It outlasts a handler whose deadline passes, because the op stays on its way.
+Task<> WorkReports::commit(NoteWorkOp op) {
   ++in_flight_;
   const ScopeExit done([this] { --in_flight_; });
   (void)co_await journal_.commit(std::move(op));

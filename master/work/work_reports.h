@@ -6,6 +6,7 @@
 
 #include <deque>
 
+#include "base/runtime/task_group.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/object.h"
 #include "master/work/work_monitor.h"
@@ -27,12 +28,14 @@ class WorkReports {
 
  private:
   Task<> record(ServiceChange change, std::uint32_t dead_letters = 0);
+  Task<> commit(NoteWorkOp op);
 
   const MasterState& state_;
   Journal& journal_;
   WorkMonitor& monitor_;
   std::size_t in_flight_ = 0;
   std::deque<ClientId> left_;  // the latest members that have left, whose reports may still be on their way
+  TaskGroup commits_;
 };
 
 }  // namespace gfs::master

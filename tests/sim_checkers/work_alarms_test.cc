@@ -268,6 +268,14 @@ TEST_F(WorkAlarms, AWorkerThatLeavesAfterAFailureHasDied) {
   EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /a"));
 }
 
+TEST_F(WorkAlarms, AFailureIsRecordedOnSlowDisks) {
+  start_worker("/a");
+  for (int i = 0; i < 3; ++i) scene.cluster.master_disk(i).set_faults({.sync_fixed = 2s});
+  feed->note_failure();
+  stop_worker();
+  EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /a"));
+}
+
 TEST_F(WorkAlarms, ACleanStopCoversAnEarlierWorkerButNotAnotherOne) {
   start_worker("/a");
   start_worker("/a");  // the first one vanishes
