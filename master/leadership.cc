@@ -296,8 +296,8 @@ void Leadership::watch_work() {
     return codes;
   });
   events_.add_lags = [this](bus::ListCursors::Reply& reply) { return work_.add_lags(reply); };
-  groups_.on_leaving = [this](ConsumerGroups::Key key, ClientId member) {
-    return work_reports_.note_leaving(WorkSubject::group(key.first, std::move(key.second)), member);
+  groups_.on_leaving = [this](ConsumerGroups::Key key, ClientId member, bool has_failed) {
+    return work_reports_.note_leaving(WorkSubject::group(key.first, std::move(key.second)), member, has_failed);
   };
   gateways_.on_report = [this](bus::ReportGateway report, bus::Caller caller) {
     return work_reports_.note_gateway(std::move(report), std::move(caller));

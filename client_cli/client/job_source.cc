@@ -121,15 +121,9 @@ Task<> JobSource::report_running(InodeId inode) {
 Task<> JobSource::announce_leaving(InodeId inode) {
   announcing_.cancel();
   Context& context = filesystem_.parts().context;
-  bus::WaitForTurn ask{inode, settings_.group, member_, 0, true};
+  bus::WaitForTurn ask{inode, settings_.group, member_, 0, true, has_failed_ && has_announced_};
   const Instant deadline = context.executor.now() + kGoodbyeWithin;
   (void)co_await context.master.ask(std::move(ask), "leave the group", deadline, MasterClient::AnswerFrom::master)
-      .outcome();
-  if (!has_failed_ || !has_announced_) co_return;
-  // A report without a member leaves the group running with no worker, so health reports it unless another starts.
-  bus::ReportWorker report{inode, settings_.group, ClientId(), bus::kKeepDue};
-  const Instant later = context.executor.now() + kGoodbyeWithin;  // a slow disk can use up the first deadline
-  (void)co_await context.master.ask(std::move(report), "report a failure", later, MasterClient::AnswerFrom::master)
       .outcome();
 }
 

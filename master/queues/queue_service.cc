@@ -176,7 +176,7 @@ Task<bus::WaitForTurn::Reply> QueueService::wait(bus::WaitForTurn ask, bus::Call
   if (ask.leaving) {
     monitor_.note_left(key, ask.member);
     turns_.leave(key, ask.member);
-    if (on_leaving) co_await on_leaving(key, ask.member);
+    if (on_leaving) co_await on_leaving(key, ask.member, ask.failed);
     co_return bus::WaitForTurn::Reply{};
   }
   if (state_.directory_groups().find(key) == nullptr && state_.groups().find(ask.inode, ask.group) == nullptr)

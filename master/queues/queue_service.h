@@ -37,7 +37,7 @@ class QueueService {
   GroupMonitor& monitor() { return monitor_; }
   InputRemover& remover() { return remover_; }
   // Called when a member announces its end. May be empty.
-  std::function<Task<>(ConsumerGroups::Key, ClientId)> on_leaving;
+  std::function<Task<>(ConsumerGroups::Key, ClientId, bool has_failed)> on_leaving;
 
   Task<bus::TakeRecords::Reply> take(bus::TakeRecords ask, bus::Caller caller);
   Task<bus::TakeFiles::Reply> take_files(bus::TakeFiles ask, bus::Caller caller);

@@ -50,11 +50,21 @@ Task<bus::Done> WorkReports::report_worker(bus::ReportWorker ask, bus::Caller /*
   co_return bus::Done{};
 }
 
-Task<> WorkReports::note_leaving(WorkSubject group, ClientId member) {
+Task<> WorkReports::note_leaving(WorkSubject group, ClientId member, bool has_failed) {
   if (member.nil()) co_return;
   left_.push_back(member);
   if (left_.size() > kLeftMembersKept) left_.pop_front();
-  co_await record({.subject = std::move(group), .left = member});
+  ServiceChange change{.subject = std::move(group)};
+  if (!has_failed) {
+    change.left = member;
+  } else if (subject_exists(state_, change.subject)) {
+    // The group stays running without this worker, so health reports it unless another worker covers the failure.
+    change.has_presence = true;
+    change.presence = WorkService::Presence::running;
+    change.silent = {member};
+    monitor_.note_heard(change.subject);
+  }
+  co_await record(std::move(change));
 }
 
 Task<bus::ReportWatcher::Reply> WorkReports::report_watcher(bus::ReportWatcher ask, bus::Caller caller) {

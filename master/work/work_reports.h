@@ -23,7 +23,7 @@ class WorkReports {
   Task<bus::Done> set_expected(bus::SetExpected ask, bus::Caller caller);
   Task<bus::Done> report_worker(bus::ReportWorker ask, bus::Caller caller);
   Task<bus::ReportWatcher::Reply> report_watcher(bus::ReportWatcher ask, bus::Caller caller);
-  Task<> note_leaving(WorkSubject group, ClientId member);
+  Task<> note_leaving(WorkSubject group, ClientId member, bool has_failed);
   Task<> note_gateway(bus::ReportGateway report, bus::Caller caller);
 
  private:

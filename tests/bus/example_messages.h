@@ -543,7 +543,7 @@ void each_example_message(Visit&& visit) {
         MountLook{.inode = inode, .wants = MountLook::kWriteState | MountLook::kHold, .reader = 9});
   visit("mount.look.version.reply",
         MountLook::Reply{.record = {.takes_claims = true, .watched = true}, .writes = {true, 3, true, 900, 100}});
-  visit("group.wait", WaitForTurn{inode, "workers", example_id<ClientId>(0xc0), 25000, true});
+  visit("group.wait", WaitForTurn{inode, "workers", example_id<ClientId>(0xc0), 25000, true, true});
   visit("group.wait.reply", WaitForTurn::Reply{true});
   visit("group.list", ListGroups{1});
   visit("group.list.reply", ListGroups::Reply{{ListGroups::Group{inode, "/a/b", "workers", 8192, 2}}});

@@ -276,6 +276,22 @@ TEST_F(WorkAlarms, AFailureIsRecordedOnSlowDisks) {
   EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /a"));
 }
 
+TEST_F(WorkAlarms, AFailureIsRecordedIfTheLinkBreaksAfterTheGoodbye) {
+  start_worker("/a");
+  std::string cut_off;
+  scene.network.set_message_faults([&cut_off](const std::string& from, const std::string&, const bus::Frames& frames) {
+    if (from == cut_off) return bus::SimNetwork::Odds{.loss = 1};
+    const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
+    if (envelope && envelope->kind == bus::WaitForTurn::kind && cut_off.empty()) cut_off = from;
+    return bus::SimNetwork::Odds{};
+  });
+  feed->note_failure();
+  stop_worker();
+  scene.network.set_message_faults({});
+  ASSERT_THAT(cut_off, Not(IsEmpty()));
+  EXPECT_THAT(alerts_within(7min), ElementsAre("GFS_SERVICE_DIED group g on /a"));
+}
+
 TEST_F(WorkAlarms, ACleanStopCoversAnEarlierWorkerButNotAnotherOne) {
   start_worker("/a");
   start_worker("/a");  // the first one vanishes

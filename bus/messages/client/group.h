@@ -179,7 +179,8 @@ struct WaitForTurn {
   ClientId member;
   std::uint32_t wait_ms = 0;  // at most 30 s
   bool leaving = false;       // the member ends; this request does not wait
-  GFS_FIELDS(inode, group, member, wait_ms, leaving);
+  bool failed = false;        // with `leaving`, after ReportWorker: health does not count this end as a clean stop
+  GFS_FIELDS(inode, group, member, wait_ms, leaving, failed);
 };
 
 // Asks for all groups, by inode and name; at most 1000 on files, followed by at most 1000 on directories.
