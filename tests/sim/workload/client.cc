@@ -54,7 +54,7 @@ Client::Client(SimExecutor& world, bus::SimNetwork& network, Shared& shared, int
       truncate_work_(world, shared, choices_, filesystem_),
       snapshot_work_(world, shared, choices_, filesystem_),
       tree_work_(world, node_, shared, choices_, filesystem_),
-      pack_work_(world, shared, choices_, filesystem_) {
+      pack_work_(world, shared, choices_, filesystem_, stood_still_) {
   start_clock(node_, clock);
   tasks_.spawn(run(), [this](Result<>) { finished_ = true; });
 }
@@ -166,7 +166,7 @@ void Client::check_result(const std::string& what, Instant began, const Result<>
   const Duration took = what == "packs" ? pack_work_.take_longest_step() : node_.now() - began - lingering;
   if (took > (what == "records" || what == "truncates" || what == "snapshots" ? 60 : 14) *
                  (client_settings(shared_.plan).deadline + 1s)) {
-    shared_.history.found("liveness", fmt::format("{} took {:.0f} s", what, to_seconds(node_.now() - began)));
+    shared_.history.found("liveness", fmt::format("{} took {:.0f} s", what, to_seconds(took)));
   }
 }
 

@@ -18,8 +18,8 @@ Task<> PackWork::one_tree() {
   const Instant began = world_.now();
   struct Step {
     PackWork& work;
-    Instant began = work.world_.now();
-    ~Step() { work.longest_step_ = std::max(work.longest_step_, work.world_.now() - began); }
+    Instant began = work.running_time();
+    ~Step() { work.longest_step_ = std::max(work.longest_step_, work.running_time() - began); }
   };
   {
     const Step step{*this};

@@ -21,8 +21,10 @@ class PackWork {
   // A tree takes up to a hundred calls, so the time limit applies to each of its steps.
   Duration take_longest_step() { return std::exchange(longest_step_, {}); }
 
-  PackWork(SimExecutor& world, Shared& shared, Random& choices, client::Filesystem& filesystem)
-      : world_(world), shared_(shared), choices_(choices), filesystem_(filesystem) {}
+  // `stood_still` is the total time for which the client's process has been paused.
+  PackWork(SimExecutor& world, Shared& shared, Random& choices, client::Filesystem& filesystem,
+           const Duration& stood_still)
+      : world_(world), shared_(shared), choices_(choices), filesystem_(filesystem), stood_still_(stood_still) {}
 
   Task<> one_tree();
   // Stores files in `directory` that are never changed, and reads earlier ones. These must survive any power failure.
@@ -37,11 +39,13 @@ class PackWork {
   Task<> change(std::string path, std::string* content);
   Task<> look(std::string path, std::string wanted, bool lasting = false);
   std::string any_bytes(std::uint64_t most);
+  Instant running_time() const { return world_.now() - stood_still_; }
 
   SimExecutor& world_;
   Shared& shared_;
   Random& choices_;
   client::Filesystem& filesystem_;
+  const Duration& stood_still_;
   Files lasting_;
   Duration longest_step_{};
 };
