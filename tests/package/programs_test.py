@@ -31,7 +31,7 @@ class Programs(unittest.TestCase):
     def test_each_runs_with_the_installed_library(self) -> None:
         with Switch() as switch, Machine() as machine:
             machine.install(packages(), *TOOLS)
-            shutil.copy(shutil.which("node"), machine.root / "usr/local/bin")  # Debian's is too old
+            shutil.copy(shutil.which("node"), machine.root / "usr/bin")  # Debian's is too old
             home = machine.root / "root"
             subprocess.run(["git", "clone", "--quiet", ROOT.as_uri(), home / "gfs"], check=True)
             (tarball,) = (ROOT / "build/packages").glob("gfs-*.tgz")
