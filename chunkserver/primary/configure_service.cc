@@ -11,11 +11,10 @@ namespace gfs::chunkserver {
 namespace {
 
 constexpr std::size_t kMembersMax = 8;
-constexpr Duration kStepTime = 1s;  // without progress, to prepare or to adopt
-// The same for a resync. An older member reports no progress, so the order is repeated, and joins the running copy. The
-// master must learn which member failed while it still waits.
-constexpr Duration kCopyTime = 3s;
-constexpr int kCopyTries = 10;
+constexpr Duration kStepTime = 1s;  // for one try without progress; writers wait this long for each lost message
+// An older member reports no progress of a resync, so the order is repeated, and joins the running copy. The master
+// must learn which member failed while it still waits.
+constexpr int kCopyTries = 30;
 constexpr Duration kRetryErrorsFor = 10s;  // a copy that has failed after this time will not succeed
 constexpr int kTries = 3;
 
@@ -33,21 +32,20 @@ Future<std::vector<Result<T>>> start_all(TaskGroup& group, std::vector<Task<T>> 
 
 // Repeats a call whose error says nothing about the member.
 template <class M>
-Task<typename M::Reply> patiently(bus::Endpoint& endpoint, bus::Member member, M ask, Duration time,
-                                  int tries = kTries) {
+Task<typename M::Reply> patiently(bus::Endpoint& endpoint, bus::Member member, M ask, int tries = kTries) {
   const Instant begun = endpoint.executor().now();
-  for (int attempt = 1;; ++attempt) {
+  for (int attempt = 1, errors = 0;; ++attempt) {
     bus::CallOptions options;
-    options.deadline = time;
+    options.deadline = kStepTime;
     options.receiver = member.server;
     M again = ask;
     Result<typename M::Reply> reply =
         co_await endpoint.call(bus::Peer::at(member.control), std::move(again), options).outcome();
     if (reply) co_return std::move(*reply);
     const bool was_silent = reply.error().code == Code::deadline && reply.error().cause != Cause::reported;
-    const bool is_late = !was_silent && endpoint.executor().now() - begun >= kRetryErrorsFor;
-    if (attempt >= (was_silent ? tries : kTries) || is_late || !may_pass(reply.error().code))
-      co_await fail(std::move(reply));
+    const bool keeps_failing =
+        !was_silent && (++errors >= kTries || endpoint.executor().now() - begun >= kRetryErrorsFor);
+    if (attempt >= tries || keeps_failing || !may_pass(reply.error().code)) co_await fail(std::move(reply));
   }
 }
 
@@ -199,7 +197,7 @@ Task<std::vector<MemberState>> ConfigureService::prepare(bus::Configure ask) {
 }
 
 Task<bus::PrepareVersion::Reply> ConfigureService::prepare_there(bus::Member member, bus::PrepareVersion ask) {
-  return patiently(endpoint_, std::move(member), std::move(ask), kStepTime);
+  return patiently(endpoint_, std::move(member), std::move(ask));
 }
 
 Task<ConfigureService::Settled> ConfigureService::make_equal(bus::Configure ask, std::vector<MemberState> states) {
@@ -254,7 +252,7 @@ Task<ConfigureService::Settled> ConfigureService::make_equal(bus::Configure ask,
 }
 
 Task<bus::MakeEqual::Reply> ConfigureService::make_equal_there(bus::Member member, bus::MakeEqual ask) {
-  return patiently(endpoint_, std::move(member), std::move(ask), kCopyTime, kCopyTries);
+  return patiently(endpoint_, std::move(member), std::move(ask), kCopyTries);
 }
 
 Task<> ConfigureService::adopt(bus::Configure ask, bus::ReplicaState base) {
@@ -288,7 +286,7 @@ Task<> ConfigureService::adopt(bus::Configure ask, bus::ReplicaState base) {
 }
 
 Task<> ConfigureService::adopt_there(bus::Member member, bus::AdoptVersion ask) {
-  (void)co_await patiently(endpoint_, std::move(member), std::move(ask), kStepTime);
+  (void)co_await patiently(endpoint_, std::move(member), std::move(ask));
 }
 
 Error ConfigureService::failed(const bus::Configure& ask, const char* what, const std::vector<bus::Member>& members,

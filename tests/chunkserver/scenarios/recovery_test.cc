@@ -19,7 +19,40 @@ class RecoveryScenario : public ServerTest {
     for (int server : unreached) network.unblock("cs0", "cs" + std::to_string(server));
     return reply;
   }
+  // Orders the next version for a member that lacks a write. Its resync orders are lost while `is_lost` returns true.
+  Result<bus::Configure::Reply> resync_with_losses(const std::function<bool()>& is_lost) {
+    start(3);
+    EXPECT_TRUE(configure(1, {0, 1, 2}, true));
+    EXPECT_FALSE(cut_off_append(next_request(), 1, "X", {2}));
+    network.set_message_faults([&is_lost](const std::string&, const std::string&, const bus::Frames& frames) {
+      const Result<bus::Envelope> envelope = bus::decode<bus::Envelope>(frames.envelope);
+      const bool is_order =
+          envelope && envelope->type == bus::MessageType::request && envelope->kind == bus::MakeEqual::kind;
+      return bus::SimNetwork::Odds{.loss = is_order && is_lost() ? 1.0 : 0.0};
+    });
+    resync_begun = world.now();
+    Result<bus::Configure::Reply> configured = configure(2, {0, 1, 2}, false);
+    network.set_message_faults({});
+    return configured;
+  }
+
+  Instant resync_begun{};
 };
+
+TEST_F(RecoveryScenario, ALostOrderToResyncCostsOneSecond) {
+  int orders = 0;
+  ASSERT_TRUE(resync_with_losses([&orders] { return ++orders <= 8; }));
+  EXPECT_EQ(orders, 9);
+  EXPECT_LT(world.now() - resync_begun, 10s);
+  expect_equal({0, 1, 2});
+}
+
+// An older member is silent until its copy is complete.
+TEST_F(RecoveryScenario, AMemberMayBeSilentDuringALongResync) {
+  ASSERT_TRUE(resync_with_losses([this] { return world.now() - resync_begun < 25s; }));
+  EXPECT_GE(world.now() - resync_begun, 25s);
+  expect_equal({0, 1, 2});
+}
 
 // An append that not all members had is kept with its bytes, or not at all.
 TEST_F(RecoveryScenario, I07_AppendOnSomeMembersIsCompletedWithItsBytes) {
