@@ -49,6 +49,20 @@ TEST_F(DurabilityTest, OnlyUnsyncedWritesMayBeLostInAFullPowerCut) {
   EXPECT_EQ(history_.unknown, 1u);
 }
 
+TEST_F(DurabilityTest, AfterAPowerCutOnlyAnOverwrittenWriteMayCountAsLost) {
+  const std::uint64_t before = wrote(0, 64);
+  history_.synced({wrote(0, 64)}, now_ += 1s);
+  EXPECT_FALSE(history_.may_count_as_lost(before));
+  history_.power_lost(now_ += 1s);
+  EXPECT_TRUE(history_.may_count_as_lost(before));
+  const std::uint64_t after = wrote(128, 64);
+  wrote(192, 64);
+  EXPECT_FALSE(history_.may_count_as_lost(after));
+  const std::uint64_t overwrite = wrote(176, 16);
+  EXPECT_TRUE(history_.may_count_as_lost(after));
+  EXPECT_FALSE(history_.may_count_as_lost(overwrite));
+}
+
 TEST_F(DurabilityTest, ASyncDuringAPowerCutProvesNothing) {
   const std::uint64_t id = wrote(0, 16);
   const Instant began = now_ += 1s;

@@ -1,5 +1,6 @@
 #include "tests/sim/history/history.h"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 
@@ -61,6 +62,18 @@ void History::power_lost(Instant now) {
     --ok;
     ++unknown;
   }
+}
+
+bool History::may_count_as_lost(std::uint64_t id) const {
+  const WriteOp& op = writes[id - 1];
+  if (lone.contains(op.file) || op.invoked <= last_loss) return true;
+  const auto may_overwrite = [&](std::uint64_t number) {
+    const WriteOp& other = writes[number - 1];
+    const bool is_earlier = other.fate != Fate::pending && other.ended < op.invoked;
+    return number != id && other.fate != Fate::failed && !is_earlier && other.offset < op.end() &&
+           op.offset < other.end();
+  };
+  return last_loss != Instant::min() && std::ranges::any_of(by_file[op.file], may_overwrite);
 }
 
 Bytes content_of(std::uint64_t id, std::uint64_t offset, std::uint64_t size) {

@@ -50,6 +50,9 @@ struct History {
   void synced_alone(const std::vector<std::uint64_t>& ids, Instant began, Instant now);
   // All replicas of a chunk may have lost unsynced bytes: the outcome of unsynced writes is unknown from now on.
   void power_lost(Instant now);
+  // Whether a sync may count this write as lost. A salvage can raise the file's loss stamp long after a power cut, and
+  // the writer then cannot check bytes that have been overwritten (docs/design/consistency.md#power).
+  bool may_count_as_lost(std::uint64_t id) const;
   void found(const std::string& checker, const std::string& what) { violations.push_back(checker + ": " + what); }
 };
 

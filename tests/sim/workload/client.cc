@@ -362,7 +362,7 @@ Task<bool> Client::sync_writes(Task<> sync, std::size_t file, std::vector<std::u
 // still be read.
 Task<bool> Client::may_be_lost(std::size_t file, std::vector<std::uint64_t> mine) {
   const History& history = shared_.history;
-  if (!history.lone.contains(file) && history.last_loss < history.writes[mine.front() - 1].invoked) co_return false;
+  if (std::ranges::none_of(mine, [&](std::uint64_t id) { return history.may_count_as_lost(id); })) co_return false;
   const auto opened = co_await filesystem_.open(data_path(file), client::Filesystem::Open::read).outcome();
   if (!opened) co_return true;
   std::vector<Task<bool>> checks;
