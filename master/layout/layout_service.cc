@@ -418,7 +418,8 @@ bus::ChunkLayout LayoutService::describe(const Chunk& chunk, ChunkHandle handle,
 bool LayoutService::awaits_members(ChunkHandle handle, const Chunk& chunk) const {
   const Instant now = endpoint_.executor().now();
   const Configuration& configuration = chunk.configuration;
-  const auto is_missing = [&](ServerId server) { return servers_.overdue(server, now); };
+  // A reader should rather wait for a server that is only late than get a shorter file.
+  const auto is_missing = [&](ServerId server) { return servers_.absent(server, now); };
   if (std::ranges::none_of(configuration.members, is_missing) &&
       std::ranges::none_of(configuration.settled_members, is_missing))
     return false;

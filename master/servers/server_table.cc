@@ -32,6 +32,11 @@ bool is_up(const LossClocks& clocks, const Server& server, Instant now) {
          !is_silent(clocks, server.signs(), now);
 }
 
+// A server that had left before the master started may be back and about to register.
+bool is_known_away(const Server& server) {
+  return server.seen_dead || !server.unreachable.empty() || (server.left && !server.session.nil());
+}
+
 }  // namespace
 
 SpaceAccount Server::account() const {
@@ -398,10 +403,10 @@ bool ServerTable::up(ServerId id, Instant now) const {
 
 bool ServerTable::overdue(ServerId id, Instant now) const {
   const Server* server = find(id);
-  if (server == nullptr || server->seen_dead || !server->unreachable.empty()) return true;
-  // A server that had left before the master started may be back and about to register.
-  return (server->left && !server->session.nil()) || is_silent(clocks_, server->signs(), now);
+  return server == nullptr || is_known_away(*server) || is_silent(clocks_, server->signs(), now);
 }
+
+bool ServerTable::absent(ServerId id, Instant now) const { return gone(id, now) || is_known_away(*find(id)); }
 
 bool ServerTable::gone(ServerId id, Instant now) const {
   const Server* server = find(id);

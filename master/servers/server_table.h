@@ -226,6 +226,8 @@ class ServerTable {
   bool up(ServerId server, Instant now) const;
   // Its heartbeat is overdue, or it left, or a probe found it dead.
   bool overdue(ServerId server, Instant now) const;
+  // As overdue(), but a silence counts only when the server is lost.
+  bool absent(ServerId server, Instant now) const;
   // It is lost, or unknown.
   bool gone(ServerId server, Instant now) const;
   // "up", "suspect", "lost", "left".

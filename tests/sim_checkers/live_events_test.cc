@@ -137,6 +137,25 @@ TEST_F(LiveHealth, ANewLeaderDoesNotReportOkBeforeItKnows) {
   EXPECT_EQ(reported.back(), "WARN GFS_SERVERS_LOST");
 }
 
+TEST_F(LiveSubscriber, ServersThatAreOnlyLateDoNotShortenAFile) {
+  const InodeId inode = world.run(filesystem->stat("/log"), 60s).value().inode;
+  client::Context& context = filesystem->parts().context;
+  const auto synced = [&] {
+    const bus::LocateForRead ask{inode, 0, 1};
+    return world.run(context.master.ask(ask, "locate", context.deadline()), 60s).value().layout.at(0).synced;
+  };
+  network.set_message_faults([](const std::string& from, const std::string& to, const bus::Frames&) {
+    return bus::SimNetwork::Odds{.loss = from.starts_with("cs") && to == "master" ? 1.0 : 0.0};
+  });
+  cluster->kill_master();
+  cluster->start_master();
+  EXPECT_EQ(synced(), -1);  // the master serves from now on
+  world.run_for(5s);
+  EXPECT_EQ(synced(), -1);
+  world.run_for(20s);
+  EXPECT_GE(synced(), 0) << "nobody waits for servers that are lost";
+}
+
 struct MasterWithoutLiveEvents {
   Task<bus::Hello::Reply> hello(bus::Hello /*ask*/, bus::Caller /*caller*/) {
     co_return bus::Hello::Reply{cluster, "gfs-master 0.6.0", 64 << 20};
