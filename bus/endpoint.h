@@ -246,12 +246,6 @@ class Endpoint final : public Bus::Receiver {
 
   // The requests that this node serves only while it leads its group.
   LeaderRequests& leader() { return leader_; }
-  // The names that its functions had in version 0.1.0.
-  void begin_lead() { leader_.begin(); }
-  void end_lead(const Error& why) { leader_.end(why); }
-  void wait_while(std::function<bool()> unsure) { leader_.delay_while(std::move(unsure)); }
-  void release_answers() { leader_.release(); }
-  void guard_lead(LeaderRequests::Guard guard) { leader_.set_guard(std::move(guard)); }
 
   // Gets requests of kinds that this node does not serve now. False: they are refused.
   using Elsewhere = std::function<bool(const Peer& from, const Envelope& header, const Frames& frames)>;

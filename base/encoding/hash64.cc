@@ -5,9 +5,6 @@
 #include <xxh_x86dispatch.h>  // XXH3_64bits uses what the processor has
 #endif
 
-// lld adds this library by itself, so programs still link with the first release's list of libraries.
-#pragma comment(lib, "xxhash")
-
 namespace gfs {
 
 std::uint64_t hash64(const void* data, std::size_t size) { return XXH3_64bits(data, size); }

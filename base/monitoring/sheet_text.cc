@@ -5,9 +5,6 @@
 #include <limits>
 #include <nlohmann/json.hpp>
 
-// Makes lld link this library automatically, so that the first release's list of libraries is still sufficient.
-#pragma comment(lib, "prometheus-cpp-core")
-
 namespace gfs {
 
 namespace {

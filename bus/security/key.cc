@@ -4,9 +4,6 @@
 
 #include "base/check.h"
 
-// Makes lld link libsodium automatically, so that programs which link our static libraries need not list it.
-#pragma comment(lib, "sodium")
-
 namespace gfs::bus {
 
 namespace {

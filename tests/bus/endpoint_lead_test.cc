@@ -57,12 +57,12 @@ class EndpointLead : public testing::Test {
 };
 
 TEST_F(EndpointLead, EndsWhatRunsWhenItLeadsNoMore) {
-  a.endpoint.begin_lead();
+  a.endpoint.leader().begin();
   a.endpoint.serve<&Service::stat>(a.service);
   ask("/slow");
   world.run_for(100ms);
   EXPECT_FALSE(answer);
-  a.endpoint.end_lead(Error{Code::lost_link, "it is over", {}});
+  a.endpoint.leader().end(Error{Code::lost_link, "it is over", {}});
   world.run_for(100ms);
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->error().code, Code::lost_link);
@@ -74,22 +74,22 @@ TEST_F(EndpointLead, EndsWhatRunsWhenItLeadsNoMore) {
 
 TEST_F(EndpointLead, KeepsAnswersBackWhileItIsNotSure) {
   bool unsure = true;
-  a.endpoint.wait_while([&unsure] { return unsure; });
-  a.endpoint.begin_lead();
+  a.endpoint.leader().delay_while([&unsure] { return unsure; });
+  a.endpoint.leader().begin();
   a.endpoint.serve<&Service::stat>(a.service);
   ask("/a");
   world.run_for(100ms);
   EXPECT_FALSE(answer);
   unsure = false;
-  a.endpoint.release_answers();
+  a.endpoint.leader().release();
   world.run_for(100ms);
   ASSERT_TRUE(answer);
   EXPECT_TRUE(*answer);
 }
 
 TEST_F(EndpointLead, AnswersWhatArrivedBeforeItsLeadWasConfirmed) {
-  a.endpoint.wait_while([] { return true; });
-  a.endpoint.begin_lead();
+  a.endpoint.leader().delay_while([] { return true; });
+  a.endpoint.leader().begin();
   a.endpoint.serve<&Service::stat>(a.service);
   const Instant before = world.now();
   ask("/a");

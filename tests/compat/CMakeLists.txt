@@ -8,18 +8,9 @@ if(NOT GFS_SANITIZE)  # once is enough: sources, bytes and output are the same i
   endforeach()
   add_test(NAME tidy_catalogue COMMAND ${Python3_EXECUTABLE} ${PROJECT_SOURCE_DIR}/tests/tidy/catalogue.py ${PROJECT_SOURCE_DIR})
 
-  # A program that names the archives and the libraries of the first release still links, whatever it takes of them.
-  add_test(NAME compat_link COMMAND ${CMAKE_CXX_COMPILER} -fuse-ld=lld -shared -Wl,--no-undefined -o linked.so
-    -Wl,--whole-archive $<TARGET_FILE:gfs_client> $<TARGET_FILE:gfs_bus> $<TARGET_FILE:gfs_base> -Wl,--no-whole-archive
-    -lzmq -lspdlog -lfmt -lboost_filesystem -lisal -llz4 -lpthread)
-
   add_library(compat_clock MODULE clock.c)
   set_target_properties(compat_clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   foreach(name archive output)
     gfs_process_test(compat_${name} ${name}_test.py)
   endforeach()
-endif()
-
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/released_examples/CMakeLists.txt)
-  add_subdirectory(released_examples)
 endif()

@@ -79,7 +79,6 @@ CLOCKS = re.compile(
 )
 ORDER_FOLDERS = ("master/", "chunkserver/")
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]', re.M)
-FORWARDER = re.compile(r'(\s*(#pragma once|#include "[^"]+"|namespace [\w:]+ \{|using [^;]+;|\}))+\s*')
 SCOPE_OR_TYPE = re.compile(r"^namespace ([\w:]*) ?\{|^(\})  // namespace|^(?:struct|class|enum class) (\w+) [^;(]*?\{",
                            re.M)
 UNORDERED = re.compile(r"\bunordered_(?:multi)?(?:map|set)\s*<")
@@ -122,11 +121,6 @@ def without_comments_and_strings(text: str) -> str:
         return re.sub(r"[^\n]", " ", match.group(0))
 
     return re.sub(r'//[^\n]*|/\*.*?\*/|R"\(.*?\)"|"(?:\\.|[^"\\\n])*"', blank, text, flags=re.S)
-
-
-def is_forwarder(text: str) -> bool:
-    """A header that keeps a released path alive: it includes the new one and has nothing of its own."""
-    return FORWARDER.fullmatch(re.sub(r"//[^\n]*", "", text)) is not None
 
 
 def check_include(path: str, target: str, quoted: bool) -> str | None:
@@ -221,7 +215,6 @@ def check_tree(root: pathlib.Path) -> list[str]:
     tops = sorted({folder.split("/")[0] for row in LAYERS for folder in row} | set(EVERYTHING))
     files = [file for top in tops for file in sorted((root / top).rglob("*")) if file.suffix in (".h", ".cc")]
     texts = {file.relative_to(root).as_posix(): file.read_text(encoding="utf-8") for file in files}
-    forwarders = {path for path, text in texts.items() if path.endswith(".h") and is_forwarder(text)}
     problems: list[str] = []
     homes: dict[str, str] = {}
     for path, text in texts.items():
@@ -230,11 +223,6 @@ def check_tree(root: pathlib.Path) -> list[str]:
         problems += check_file(root, path, text)
         problems += [f"{path}: {name} is a type of {homes[name]}, too"
                      for name in types_of(text) if homes.setdefault(name, path) != path]
-        if path in forwarders:
-            continue
-        if not path.startswith("tests/compat/"):
-            problems += [f"{path}: includes {found[2]}, which only keeps a released path alive"
-                         for found in INCLUDE.finditer(text) if found[2] in forwarders]
     return problems
 
 

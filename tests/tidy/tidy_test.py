@@ -42,13 +42,10 @@ ROWS = [
 ]
 
 
-FORWARDER = '// Released path.\n#pragma once\n#include "base/runtime/task.h"\n'
-
 # Several files: what they are called and what is in them, and what is said.
 TREES = [
     ("one name twice", {f"base/{n}.h": "namespace a {\nstruct B {};\n" for n in "xy"}, "a::B is a type of base/x.h"),
     ("one name in two files alone", {f"base/{n}.cc": "namespace {\nstruct B {};\n" for n in "xy"}, None),
-    ("no use of forwarders", {"base/a.h": FORWARDER, "bus/a.h": '#include "base/a.h"\nint a;\n'}, "a released path"),
 ]
 
 

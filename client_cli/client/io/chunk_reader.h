@@ -35,8 +35,6 @@ Bytes extended(Bytes bytes, std::uint64_t size);
 
 class ChunkReader {
  public:
-  using Committed = ReadResult;  // the released name
-
   explicit ChunkReader(Context& context) : context_(context) {}
 
   // `size` bytes (at most 1 MiB), or fewer if the file ends before. Holes and gaps read as zeros.

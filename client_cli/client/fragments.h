@@ -1,4 +1,0 @@
-// Moved: keeps the released path for programs that include it.
-#pragma once
-
-#include "client_cli/client/cluster/fragments.h"
