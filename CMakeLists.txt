@@ -40,8 +40,6 @@ include(cmake/flags.cmake)
 include(cmake/batches.cmake)
 include(cmake/libraries.cmake)
 enable_testing()
-define_property(TARGET PROPERTY GFS_PRODUCT INITIALIZE_FROM_VARIABLE GFS_PRODUCT)
-set(GFS_PRODUCT ON)
 
 # One target per layer; docs/design/architecture.md draws the layers.
 # The globs follow the folders, so a new file needs no edit here. HOT: every request runs through it.
@@ -73,9 +71,8 @@ function(gfs_layer name)
   endif()
 endfunction()
 
-set(simulated "/sim_[a-z_]+[.]cc$")
-gfs_layer(gfs_base HOT FOLDER base EXCLUDE "/http_(server|socket).cc" ${simulated} LINK gfs_lib_base gfs_lib_json)
-gfs_layer(gfs_bus HOT FOLDER bus EXCLUDE /bus/monitoring/ ${simulated} LINK gfs_base gfs_lib_bus)
+gfs_layer(gfs_base HOT FOLDER base EXCLUDE "/http_(server|socket).cc" LINK gfs_lib_base gfs_lib_json)
+gfs_layer(gfs_bus HOT FOLDER bus EXCLUDE /bus/monitoring/ LINK gfs_base gfs_lib_bus)
 file(GLOB_RECURSE message_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bus/messages/*.h)
 add_custom_command(OUTPUT codecs.cc DEPENDS ${message_headers} cmake/codecs.cmake
   COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DSOURCE=codecs.cc -P ${PROJECT_SOURCE_DIR}/cmake/codecs.cmake)
@@ -89,10 +86,6 @@ if(GFS_LIBRARY_ONLY)
   include(cmake/libgfs.cmake)
   return()
 endif()
-# The simulated executor, disk and network. Tests and applications get them with gfs_base, but the product does not.
-gfs_layer(gfs_simulated HOT FOLDER base bus ONLY ${simulated} LINK gfs_bus)
-set_target_properties(gfs_simulated PROPERTIES EXCLUDE_FROM_ALL ON)
-target_link_libraries(gfs_base INTERFACE $<$<NOT:$<BOOL:$<TARGET_PROPERTY:GFS_PRODUCT>>>:gfs_simulated>)
 gfs_layer(gfs_gossip FOLDER gossip LINK gfs_bus)
 # Apart, as clients need no HTTP server.
 gfs_layer(gfs_http FOLDER base/monitoring ONLY "/http_(server|socket).cc" LINK gfs_base gfs_lib_http)
@@ -123,7 +116,6 @@ target_sources(gfs_s3 PRIVATE ${PROJECT_BINARY_DIR}/assets.cc)
 include(cmake/programs.cmake)
 include(cmake/install.cmake)
 include(cmake/libgfs.cmake)
-set(GFS_PRODUCT OFF)
 
 # scripts/run needs no test, and scripts/test builds all of them. With --all, it builds the unit tests with sanitizers,
 # and the system tests, which run whole clusters, in the release build. An application builds none unless it asks for them.

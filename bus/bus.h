@@ -6,7 +6,7 @@
 //
 // bus/endpoint.h builds typed calls with deadlines on send().
 //
-// There are two: ZmqBus (bus/zmq/zmq_bus.h: real sockets) and SimBus (bus/sim_bus.h: virtual time, seeded faults).
+// There are two: ZmqBus (bus/zmq/zmq_bus.h: real sockets) and SimBus (tests/sim/environment/sim_bus.h: virtual time, seeded faults).
 // tests/bus/bus_contract_test.cc tests the promises below on both.
 //
 // Delivery promises

@@ -33,6 +33,9 @@ function(gfs_process_test name script)
   endif()
 endfunction()
 
+# The simulated executor, disk and network.
+gfs_layer(gfs_simulated HOT FOLDER tests/sim/environment LINK gfs_bus)
+
 # Nothing but the precompiled header of the tests.
 add_library(gfs_test_headers OBJECT headers.cc)
 target_link_libraries(gfs_test_headers PRIVATE gfs_bus GTest::gtest GTest::gmock)
@@ -70,7 +73,7 @@ function(gfs_tests folder)
   list(APPEND sources ${CMAKE_CURRENT_SOURCE_DIR}/mutant_from_environment.cc)
   gfs_batches(${folder}_test sources)
   add_executable(${folder}_test ${sources})
-  target_link_libraries(${folder}_test PRIVATE ${ARGN} GTest::gtest GTest::gmock GTest::gtest_main)
+  target_link_libraries(${folder}_test PRIVATE ${ARGN} gfs_simulated GTest::gtest GTest::gmock GTest::gtest_main)
   target_compile_options(${folder}_test PRIVATE ${GFS_TEST_FLAGS})
   gfs_precompile(${folder}_test)
   add_dependencies(unit_tests ${folder}_test)

@@ -1,7 +1,7 @@
 // Executor: the single thread of a node, and its clock.
 //
 // All decisions of a node are made in callbacks and coroutines that its executor runs one at a time, so they need no
-// mutexes. Real: EventLoop (base/runtime/event_loop.h). Simulated: SimExecutor (base/runtime/sim_executor.h), where a
+// mutexes. Real: EventLoop (base/runtime/event_loop.h). Simulated: SimExecutor (tests/sim/environment/sim_executor.h), where a
 // whole cluster shares one thread and virtual time.
 //
 // All methods are for the executor's own thread, except post_from_any_thread.

@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs {
 namespace {

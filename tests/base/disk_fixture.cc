@@ -3,9 +3,9 @@
 #include <boost/filesystem.hpp>
 
 #include "base/disk/posix_disk.h"
-#include "base/disk/sim_disk.h"
 #include "base/runtime/event_loop.h"
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_disk.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs {
 

@@ -1,5 +1,5 @@
 // A simulated CPU takes time for each message and byte, and is fair between its queues.
-#include "base/runtime/sim_cpu.h"
+#include "tests/sim/environment/sim_cpu.h"
 
 #include <gtest/gtest.h>
 

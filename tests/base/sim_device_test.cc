@@ -1,9 +1,9 @@
 // The time that operations take on a simulated disk of finite speed, as a process sees it.
-#include "base/disk/sim_device.h"
+#include "tests/sim/environment/sim_device.h"
 
 #include <gtest/gtest.h>
 
-#include "base/disk/sim_disk.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs {
 namespace {

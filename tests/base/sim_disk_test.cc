@@ -1,5 +1,5 @@
 // What a power cut may lose and what it must keep; flipped bits, full and failing disks; and a seed repeats all of it.
-#include "base/disk/sim_disk.h"
+#include "tests/sim/environment/sim_disk.h"
 
 #include <gtest/gtest.h>
 

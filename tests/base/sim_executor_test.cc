@@ -1,6 +1,6 @@
 // Virtual time: order of callbacks, cancelling, limits. A node's own clock, which may be fast or slow, and ends with
 // its node.
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 #include <gtest/gtest.h>
 

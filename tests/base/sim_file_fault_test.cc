@@ -1,5 +1,5 @@
 // Faults of single files: they reach open files, survive a power cut, and end when the file is replaced.
-#include "base/disk/sim_file_fault.h"
+#include "tests/sim/environment/sim_file_fault.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs {
 namespace {

@@ -2,8 +2,8 @@
 // errors that end every waiter on the way, cancellation that frees everything.
 #include <gtest/gtest.h>
 
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task_group.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs {
 namespace {

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/runtime/sim_executor.h"
 #include "base/trace/tracer.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::trace {
 namespace {

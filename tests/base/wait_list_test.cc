@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task_group.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs {
 namespace {

@@ -10,11 +10,11 @@
 
 #include "base/log.h"
 #include "base/runtime/event_loop.h"
-#include "base/runtime/sim_executor.h"
 #include "bus/dial_errors.h"
-#include "bus/sim_bus.h"
 #include "bus/zmq/zmq_bus.h"
 #include "tests/bus/run_until.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::bus {
 namespace {

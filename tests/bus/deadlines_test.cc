@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::bus {
 namespace {

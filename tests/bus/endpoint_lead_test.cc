@@ -5,9 +5,9 @@
 #include <optional>
 
 #include "base/log.h"
-#include "base/runtime/sim_executor.h"
 #include "bus/endpoint.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::bus {
 namespace {

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "base/log.h"
-#include "base/runtime/sim_executor.h"
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "bus/messages/cluster/chunkserver_master.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::bus {
 namespace {

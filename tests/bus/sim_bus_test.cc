@@ -1,6 +1,6 @@
 // SimBus as the simulator uses it: equal seeds give equal traces, faults have the requested rate, and blocked
 // connections and dead processes are noticed as real ones are. (bus_contract_test.cc has what both buses promise.)
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
 
 #include <gtest/gtest.h>
 

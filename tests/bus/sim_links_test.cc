@@ -1,9 +1,9 @@
 // Simulated links of finite speed, as a node sees them: when messages arrive, and what Bus::traffic() reports.
-#include "bus/sim_links.h"
+#include "tests/sim/environment/sim_links.h"
 
 #include <gtest/gtest.h>
 
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
 
 namespace gfs::bus {
 namespace {

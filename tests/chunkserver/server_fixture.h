@@ -9,9 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
-#include "base/runtime/sim_executor.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/client/master.h"
@@ -19,9 +17,11 @@
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "bus/messages/cluster/new_server.h"
 #include "bus/messages/cluster/written_chunks.h"
-#include "bus/sim_bus.h"
 #include "chunkserver/chunkserver.h"
 #include "chunkserver/format/block_checksums.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_disk.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::chunkserver {
 

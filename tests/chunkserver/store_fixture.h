@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
 #include "base/random.h"
-#include "base/runtime/sim_executor.h"
 #include "chunkserver/store/chunk_store.h"
+#include "tests/sim/environment/sim_disk.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::chunkserver {
 

@@ -14,15 +14,15 @@
 #include <vector>
 
 #include "base/log.h"
-#include "base/runtime/sim_executor.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/client/snapshot.h"
-#include "bus/sim_bus.h"
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/cluster/layout_cache.h"
 #include "client_cli/client/filesystem.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::client::fake {
 

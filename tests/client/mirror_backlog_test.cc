@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "base/runtime/sim_executor.h"
 #include "client_cli/client/mirror/state/backlog.h"
 #include "client_cli/client/transfer/tree_cursor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::mirror {
 namespace {

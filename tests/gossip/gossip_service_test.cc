@@ -6,8 +6,8 @@
 #include <memory>
 
 #include "base/log.h"
-#include "base/runtime/sim_executor.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::gossip {
 namespace {

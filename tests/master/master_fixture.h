@@ -13,7 +13,6 @@
 #include <string>
 #include <vector>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/chunkserver.h"
@@ -24,8 +23,9 @@
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "bus/messages/cluster/garbage_collection.h"
 #include "bus/messages/cluster/log_seen.h"
-#include "bus/sim_bus.h"
 #include "master/master.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 

@@ -8,16 +8,16 @@
 #include <optional>
 #include <string>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
 #include "bus/endpoint.h"
-#include "bus/sim_bus.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/journal/journal.h"
 #include "master/services/log_service.h"
 #include "master/shadow/follower.h"
 #include "master/shadow/shipping_service.h"
 #include "tests/master/random_ops.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 

@@ -1,9 +1,9 @@
 # gfs-sim: the simulator, its checkers and the mutants they must catch. docs/design/simulation.md explains its output.
 file(GLOB_RECURSE sim_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
-list(FILTER sim_sources EXCLUDE REGEX "/main\\.cc$")
+list(FILTER sim_sources EXCLUDE REGEX "/main\\.cc$|/sim/environment/")
 gfs_batches(gfs_sim sim_sources)
 add_library(gfs_sim STATIC ${sim_sources})  # tests/sim_checkers uses it, too
-target_link_libraries(gfs_sim PUBLIC gfs_embedded gfs_lib_cli gfs_mount gfs_s3)
+target_link_libraries(gfs_sim PUBLIC gfs_simulated gfs_embedded gfs_lib_cli gfs_mount gfs_s3)
 gfs_precompile(gfs_sim)
 gfs_inline_less(gfs_sim)
 add_executable(gfs-sim main.cc)

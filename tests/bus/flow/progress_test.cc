@@ -1,11 +1,11 @@
 // Calls and pushes that are slow but advance, against those whose peer has hung.
 #include <gtest/gtest.h>
 
-#include "base/runtime/sim_executor.h"
 #include "bus/endpoint.h"
 #include "bus/flow/push_tracker.h"
 #include "bus/messages/client/chunkserver.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::bus {
 namespace {

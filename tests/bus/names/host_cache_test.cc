@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "base/log.h"
-#include "base/runtime/sim_executor.h"
 #include "tests/bus/names/fake_names.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::bus {
 namespace {

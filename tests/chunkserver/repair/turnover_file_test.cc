@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/disk/sim_disk.h"
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_disk.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::chunkserver {
 namespace {

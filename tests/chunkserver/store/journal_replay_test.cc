@@ -1,6 +1,6 @@
 // A store with a damaged journal opens, doubts its replicas, and keeps every byte that may be the last copy.
-#include "base/disk/sim_file_fault.h"
 #include "tests/chunkserver/store_fixture.h"
+#include "tests/sim/environment/sim_file_fault.h"
 
 namespace gfs::chunkserver {
 namespace {

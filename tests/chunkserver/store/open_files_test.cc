@@ -4,10 +4,10 @@
 
 #include <optional>
 
-#include "base/disk/sim_disk.h"
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task_group.h"
 #include "chunkserver/format/chunk_format.h"
+#include "tests/sim/environment/sim_disk.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::chunkserver {
 namespace {

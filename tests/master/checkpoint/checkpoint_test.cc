@@ -5,13 +5,13 @@
 #include <map>
 #include <optional>
 
-#include "base/disk/sim_disk.h"
 #include "base/encoding/crc32c.h"
 #include "base/log.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/events/event_log.h"
 #include "tests/master/random_ops.h"
 #include "tests/sanitized.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 namespace {

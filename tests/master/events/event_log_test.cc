@@ -4,11 +4,11 @@
 
 #include <gtest/gtest.h>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "bus/codec/codec.h"
 #include "tests/sanitized.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 namespace {

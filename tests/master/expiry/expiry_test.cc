@@ -1,11 +1,11 @@
 // Expiry removes the oldest whole files, and only those that its rule makes due.
 #include <gtest/gtest.h>
 
-#include "base/runtime/sim_executor.h"
 #include "master/expiry/expiry_queue.h"
 #include "master/expiry/open_inodes.h"
 #include "master/expiry/restore_pause.h"
 #include "tests/master/through_checkpoint.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::master {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <optional>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
 #include "master/journal/log_store.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 namespace {

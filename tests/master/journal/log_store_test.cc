@@ -5,10 +5,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
 #include "master/journal/log_reader.h"
 #include "master/recovery/identity.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 namespace {

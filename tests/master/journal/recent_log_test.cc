@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task_group.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::master {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::master {
 namespace {

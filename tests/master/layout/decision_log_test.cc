@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::master {
 namespace {

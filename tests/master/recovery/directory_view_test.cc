@@ -5,9 +5,9 @@
 
 #include <map>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
 #include "master/checkpoint/checkpointer.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 namespace {

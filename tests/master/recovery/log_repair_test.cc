@@ -7,11 +7,11 @@
 
 #include <map>
 
-#include "base/disk/sim_disk.h"
 #include "base/log.h"
 #include "master/checkpoint/checkpointer.h"
 #include "master/recovery/directory_view.h"
 #include "master/recovery/epoch_adoption.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 namespace {

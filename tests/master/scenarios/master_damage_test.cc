@@ -1,5 +1,4 @@
 // Damaged files and full disks of masters, in the cases that the simulator's fault matrix does not have.
-#include "base/disk/sim_file_fault.h"
 #include "base/disk/small_file.h"
 #include "bus/messages/cluster/masters.h"
 #include "bus/messages/cluster/shadow_master.h"
@@ -8,6 +7,7 @@
 #include "master/events/event_block.h"
 #include "master/recovery/log_repair.h"
 #include "tests/master/master_group_fixture.h"
+#include "tests/sim/environment/sim_file_fault.h"
 
 namespace gfs::master {
 namespace {

@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "base/log.h"
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task_group.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::master {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "base/disk/sim_disk.h"
 #include "master/journal/log_store.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::master {
 namespace {

@@ -3,10 +3,10 @@
 
 #include <string>
 
-#include "base/disk/sim_device.h"
 #include "base/random.h"
-#include "base/runtime/sim_cpu.h"
-#include "bus/sim_links.h"
+#include "tests/sim/environment/sim_cpu.h"
+#include "tests/sim/environment/sim_device.h"
+#include "tests/sim/environment/sim_links.h"
 
 namespace gfs::sim {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 #include "tests/sim/plan.h"
 
 namespace gfs::sim {

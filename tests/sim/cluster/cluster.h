@@ -15,15 +15,15 @@
 #include <string_view>
 #include <vector>
 
-#include "base/disk/sim_disk.h"
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task_group.h"
-#include "bus/sim_bus.h"
 #include "chunkserver/chunkserver.h"
 #include "master/alerts/alert_queue.h"
 #include "master/master.h"
 #include "tests/sim/cluster/clocks.h"
 #include "tests/sim/cluster/master_log.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_disk.h"
+#include "tests/sim/environment/sim_executor.h"
 #include "tests/sim/keys/client_process.h"
 #include "tests/sim/keys/node_keys.h"
 #include "tests/sim/plan.h"

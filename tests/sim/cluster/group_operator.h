@@ -5,11 +5,11 @@
 #pragma once
 
 #include "base/random.h"
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task_group.h"
-#include "bus/sim_bus.h"
 #include "client_cli/client/filesystem.h"
 #include "tests/sim/cluster/cluster.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 #include "tests/sim/plan.h"
 
 namespace gfs::sim {

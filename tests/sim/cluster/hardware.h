@@ -1,9 +1,9 @@
 // Hardware: the speed of the disks and of the network in a seed. Unlike a fault, it lasts for the whole run.
 #pragma once
 
-#include "base/disk/sim_disk.h"
 #include "base/time.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_disk.h"
 #include "tests/sim/plan.h"
 
 namespace gfs::sim {

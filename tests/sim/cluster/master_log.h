@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "base/disk/sim_disk.h"
 #include "base/id.h"
 #include "master/journal/log_reader.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::sim {
 

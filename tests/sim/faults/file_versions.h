@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/disk/sim_file_fault.h"
+#include "tests/sim/environment/sim_file_fault.h"
 
 namespace gfs::sim {
 

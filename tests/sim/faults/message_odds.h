@@ -12,7 +12,7 @@
 #include <string>
 #include <tuple>
 
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
 #include "tests/sim/plan.h"
 
 namespace gfs::sim {

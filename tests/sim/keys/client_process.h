@@ -8,10 +8,10 @@
 #include <string>
 
 #include "base/random.h"
-#include "base/runtime/sim_executor.h"
 #include "bus/security/key_file.h"
-#include "bus/sim_bus.h"
 #include "client_cli/client/filesystem.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::sim {
 

@@ -8,8 +8,8 @@
 #include "base/random.h"
 #include "bus/security/key_file.h"
 #include "bus/security/token.h"
-#include "bus/sim_bus.h"
 #include "client_cli/client/admin.h"
+#include "tests/sim/environment/sim_bus.h"
 
 namespace gfs::sim {
 

@@ -9,8 +9,8 @@
 #include "base/random.h"
 #include "bus/security/key_file.h"
 #include "bus/security/keyring.h"
-#include "bus/sim_bus.h"
 #include "master/master.h"
+#include "tests/sim/environment/sim_bus.h"
 
 namespace gfs::sim {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "base/disk/sim_page.h"
+#include "tests/sim/environment/sim_page.h"
 
 namespace gfs::sim {
 

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "base/id.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/seeds.h"
 

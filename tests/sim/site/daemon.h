@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "base/disk/sim_disk.h"
-#include "base/runtime/sim_executor.h"
-#include "bus/sim_bus.h"
 #include "master/master.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_disk.h"
+#include "tests/sim/environment/sim_executor.h"
 #include "tests/sim/keys/node_keys.h"
 
 namespace gfs::sim {

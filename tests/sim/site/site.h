@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "base/runtime/sim_executor.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 #include "tests/sim/plan.h"
 #include "tests/sim/site/daemon.h"
 

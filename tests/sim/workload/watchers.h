@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "base/runtime/task_group.h"
-#include "bus/sim_bus.h"
 #include "client_cli/client/subscriber.h"
 #include "tests/sim/cluster/master_log.h"
+#include "tests/sim/environment/sim_bus.h"
 #include "tests/sim/history/history.h"
 #include "tests/sim/keys/client_process.h"
 #include "tests/sim/plan.h"

@@ -16,13 +16,13 @@
 #include <string>
 #include <vector>
 
-#include "base/runtime/sim_executor.h"
 #include "base/runtime/task_group.h"
-#include "bus/sim_bus.h"
 #include "client_cli/client/filesystem.h"
 #include "tests/sim/checkers/certificate.h"
 #include "tests/sim/checkers/names.h"
 #include "tests/sim/cluster/clocks.h"
+#include "tests/sim/environment/sim_bus.h"
+#include "tests/sim/environment/sim_executor.h"
 #include "tests/sim/history/append_history.h"
 #include "tests/sim/history/history.h"
 #include "tests/sim/keys/client_process.h"

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/mutant.h"
-#include "base/runtime/sim_executor.h"
 #include "master/recovery/directory_view.h"
 #include "master/state/op.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::sim {
 

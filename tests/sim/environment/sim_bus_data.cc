@@ -1,6 +1,6 @@
 // The data connections of a SimBus, which carry the messages of push().
 #include "bus/security/keyring.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
 
 namespace gfs::bus {
 

@@ -1,4 +1,4 @@
-#include "bus/sim_links.h"
+#include "tests/sim/environment/sim_links.h"
 
 #include <algorithm>
 #include <limits>

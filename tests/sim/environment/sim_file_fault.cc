@@ -1,4 +1,4 @@
-#include "base/disk/sim_file_fault.h"
+#include "tests/sim/environment/sim_file_fault.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 #include <algorithm>
 #include <functional>

@@ -1,4 +1,4 @@
-#include "base/disk/sim_platter.h"
+#include "tests/sim/environment/sim_platter.h"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 
 #include "bus/dial_errors.h"
 #include "bus/security/keyring.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
 
 namespace gfs::bus {
 

@@ -1,4 +1,4 @@
-#include "base/runtime/sim_cpu.h"
+#include "tests/sim/environment/sim_cpu.h"
 
 #include <algorithm>
 #include <utility>

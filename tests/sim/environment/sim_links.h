@@ -17,7 +17,7 @@
 #include <memory>
 #include <vector>
 
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::bus {
 

@@ -1,4 +1,4 @@
-#include "base/disk/sim_device.h"
+#include "tests/sim/environment/sim_device.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,10 +1,10 @@
-#include "base/disk/sim_disk.h"
+#include "tests/sim/environment/sim_disk.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/disk/disk_path.h"
-#include "base/disk/sim_mount.h"
+#include "tests/sim/environment/sim_mount.h"
 
 namespace gfs {
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/disk/sim_disk.h"
 #include "base/random.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs {
 

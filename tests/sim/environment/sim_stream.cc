@@ -1,4 +1,4 @@
-#include "bus/sim_stream.h"
+#include "tests/sim/environment/sim_stream.h"
 
 #include <algorithm>
 #include <utility>

@@ -13,7 +13,7 @@
 #include <list>
 #include <memory>
 
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs {
 

@@ -14,8 +14,8 @@
 // As on real machines, tcp://127.0.0.1:PORT is another listener on each host, and a node that listens on
 // tcp://0.0.0.0:PORT is dialled at tcp://HOST:PORT.
 //
-// Each host has a network card (bus/sim_links.h) and a CPU (base/runtime/sim_cpu.h), which have no limits by default.
-// bus/sim_stream.h describes how a message passes them.
+// Each host has a network card (tests/sim/environment/sim_links.h) and a CPU (tests/sim/environment/sim_cpu.h), which have no limits by default.
+// tests/sim/environment/sim_stream.h describes how a message passes them.
 //
 // Owned by a test or the simulator; outlives its buses. One thread.
 #pragma once
@@ -33,10 +33,10 @@
 #include <vector>
 
 #include "base/random.h"
-#include "base/runtime/sim_executor.h"
 #include "bus/bus.h"
 #include "bus/security/refusals.h"
-#include "bus/sim_stream.h"
+#include "tests/sim/environment/sim_executor.h"
+#include "tests/sim/environment/sim_stream.h"
 
 namespace gfs::bus {
 

@@ -1,4 +1,4 @@
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
 
 #include <algorithm>
 #include <charconv>

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <map>
 
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_executor.h"
 
 namespace gfs {
 

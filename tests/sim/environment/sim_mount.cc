@@ -1,4 +1,4 @@
-#include "base/disk/sim_mount.h"
+#include "tests/sim/environment/sim_mount.h"
 
 #include <algorithm>
 #include <limits>

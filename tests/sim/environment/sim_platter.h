@@ -6,7 +6,7 @@
 // The rule: synced data is in both. A power cut picks, by the seed, one of the states that the promises of
 // base/disk/disk.h allow, and makes it the present. It loses as much as they permit.
 //
-// There is no clock here and no operation gets an injected error: base/disk/sim_disk.h adds both.
+// There is no clock here and no operation gets an injected error: tests/sim/environment/sim_disk.h adds both.
 // One thread. Ordered containers only.
 #pragma once
 
@@ -21,9 +21,9 @@
 #include <vector>
 
 #include "base/disk/disk.h"
-#include "base/disk/sim_page.h"
 #include "base/random.h"
 #include "base/result.h"
+#include "tests/sim/environment/sim_page.h"
 
 namespace gfs {
 

@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "base/encoding/crc32c.h"
-#include "bus/sim_bus.h"
+#include "tests/sim/environment/sim_bus.h"
 
 namespace gfs::bus {
 

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/disk/sim_platter.h"
+#include "tests/sim/environment/sim_platter.h"
 
 namespace gfs {
 

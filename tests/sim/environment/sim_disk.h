@@ -4,7 +4,7 @@
 //   SimDisk platter(world, seed);
 //   auto disk = platter.mount(node);   // one life of a process
 //   disk.reset();                      // the process dies: operations in flight happen or not
-//   platter.power_cut();               // the machine dies: unsynced data may be lost (base/disk/sim_platter.h)
+//   platter.power_cut();               // the machine dies: unsynced data may be lost (tests/sim/environment/sim_platter.h)
 //
 // Owned by the test or the simulation. It outlives every Disk that it has mounted, and each Disk its executor. One
 // thread.
@@ -19,10 +19,10 @@
 #include <vector>
 
 #include "base/disk/disk.h"
-#include "base/disk/sim_device.h"
-#include "base/disk/sim_platter.h"
 #include "base/random.h"
-#include "base/runtime/sim_executor.h"
+#include "tests/sim/environment/sim_device.h"
+#include "tests/sim/environment/sim_executor.h"
+#include "tests/sim/environment/sim_platter.h"
 
 namespace gfs {
 
@@ -70,7 +70,7 @@ class SimDisk {
   // is stored. After a direct write, memory has no copy of the byte until a buffered read loads it.
   bool rot_bit(const std::string& path, std::uint64_t byte_offset, unsigned bit);
 
-  // The means of base/disk/sim_file_fault.h. The file must exist, and may be open.
+  // The means of tests/sim/environment/sim_file_fault.h. The file must exist, and may be open.
   void set_content(const std::string& path, std::string_view bytes) { platter_.set_content(file_at(path), bytes); }
   void lose_file(const std::string& path);
   void set_errors(const std::string& path, SimPlatter::Errors errors) { file_at(path).errors = errors; }

@@ -1,4 +1,4 @@
-#include "base/disk/sim_page.h"
+#include "tests/sim/environment/sim_page.h"
 
 #include <algorithm>
 #include <cstring>

@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "base/disk/sim_disk.h"
+#include "tests/sim/environment/sim_disk.h"
 
 namespace gfs {
 

@@ -14,8 +14,8 @@
 #include <memory>
 #include <string>
 
-#include "base/runtime/sim_cpu.h"
-#include "bus/sim_links.h"
+#include "tests/sim/environment/sim_cpu.h"
+#include "tests/sim/environment/sim_links.h"
 
 namespace gfs::bus {
 
