@@ -6,7 +6,7 @@ file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/client_cli/c/*.cc)
 gfs_batches(gfs sources)
 add_library(gfs SHARED ${sources})
 add_library(gfs::gfs ALIAS gfs)
-target_link_libraries(gfs PRIVATE gfs_client)
+target_link_libraries(gfs PRIVATE gfs_transfer)
 target_link_options(gfs PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}/client_cli/c/gfs.map -Wl,--no-undefined
                                 -Wl,--gc-sections -Wl,-z,nodelete)
 set_target_properties(gfs PROPERTIES SOVERSION 0 LINK_DEPENDS ${PROJECT_SOURCE_DIR}/client_cli/c/gfs.map

@@ -6,7 +6,7 @@
 #include "bus/host_address.h"
 #include "client_cli/c/calls.h"
 #include "client_cli/client/events/selection.h"
-#include "client_cli/client/splits/split_planner.h"
+#include "client_cli/splits/split_planner.h"
 
 using namespace gfs;  // the functions of the library have no namespace
 using c::Arguments;

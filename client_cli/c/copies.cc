@@ -2,9 +2,9 @@
 #include "client_cli/c/calls.h"
 #include "client_cli/c/library_host.h"
 #include "client_cli/client/special_files.h"
-#include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/tree_copy.h"
-#include "client_cli/client/transfer/tree_cursor.h"
+#include "client_cli/transfer/paths.h"
+#include "client_cli/transfer/tree_copy.h"
+#include "client_cli/transfer/tree_cursor.h"
 
 using namespace gfs;  // the functions of the library have no namespace
 using c::Arguments;

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "client_cli/c/core.h"
-#include "client_cli/client/transfer/host.h"
+#include "client_cli/transfer/host.h"
 
 namespace gfs::c {
 

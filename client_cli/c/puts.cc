@@ -8,11 +8,11 @@
 #include "client_cli/c/library_host.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/special_files.h"
-#include "client_cli/client/transfer/jobs.h"
-#include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/target/target.h"
-#include "client_cli/client/transfer/transfer.h"
 #include "client_cli/client/whole/upload.h"
+#include "client_cli/transfer/jobs.h"
+#include "client_cli/transfer/paths.h"
+#include "client_cli/transfer/target/target.h"
+#include "client_cli/transfer/transfer.h"
 
 using namespace gfs;  // the functions of the library have no namespace
 using c::Arguments;

@@ -9,7 +9,7 @@
 #include "client_cli/client/events/event_json.h"
 #include "client_cli/client/follow.h"
 #include "client_cli/client/job_feed.h"
-#include "client_cli/client/splits/split_reader.h"
+#include "client_cli/splits/split_reader.h"
 
 namespace gfs::c {
 

@@ -18,8 +18,8 @@
 #include "client_cli/c/core.h"
 #include "client_cli/client/group_consumer.h"
 #include "client_cli/client/retry_rules.h"
-#include "client_cli/client/splits/split.h"
 #include "client_cli/client/subscriber.h"
+#include "client_cli/splits/split.h"
 
 namespace gfs::c {
 

@@ -12,9 +12,9 @@
 #include "client_cli/cli/commands/trash/trash_items.h"
 #include "client_cli/cli/demo/demo_cluster.h"
 #include "client_cli/cli/session/server_choice.h"
-#include "client_cli/client/mirror/options.h"
 #include "client_cli/client/operations/machine_removal.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/mirror/options.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

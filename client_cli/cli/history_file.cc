@@ -13,7 +13,7 @@
 #include "base/home.h"
 #include "base/secrets.h"
 #include "client_cli/cli/output/output.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

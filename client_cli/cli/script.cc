@@ -14,7 +14,7 @@
 #include "client_cli/cli/session/script_lines.h"
 #include "client_cli/cli/session/words.h"
 #include "client_cli/cli/statement.h"
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

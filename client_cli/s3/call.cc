@@ -1,7 +1,7 @@
 #include "client_cli/s3/call.h"
 
-#include "client_cli/client/transfer/paths.h"
 #include "client_cli/s3/protocol/text.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::s3 {
 

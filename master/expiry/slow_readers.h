@@ -10,7 +10,7 @@
 
 namespace gfs::master {
 
-// Reads the reports that mirrors keep in their cursors (client_cli/client/mirror/state/marker.h).
+// Reads the reports that mirrors keep in their cursors (client_cli/mirror/state/marker.h).
 std::vector<ExpireFilesOp::Mirror> known_mirrors(const Cursors& cursors);
 
 struct ExpiringTree {

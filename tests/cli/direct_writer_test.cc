@@ -1,5 +1,5 @@
 // A download that bypasses the page cache gives the same file as one that does not.
-#include "client_cli/client/transfer/local/direct_writer.h"
+#include "client_cli/transfer/local/direct_writer.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "client_cli/client/transfer/local/local_files.h"
+#include "client_cli/transfer/local/local_files.h"
 
 namespace gfs::transfer {
 namespace {

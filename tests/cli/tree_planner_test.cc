@@ -1,5 +1,5 @@
 // The steps that put, get and cp plan for a tree, and the targets that they choose. The trees are lists in memory.
-#include "client_cli/client/transfer/tree_planner.h"
+#include "client_cli/transfer/tree_planner.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 
 #include "client_cli/cli/transfer/destination.h"
 #include "client_cli/cli/transfer/earlier_copy.h"
-#include "client_cli/client/transfer/step_spool.h"
+#include "client_cli/transfer/step_spool.h"
 
 namespace gfs::cli {
 

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "client_cli/cli/session/arguments.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "client_cli/client/mirror/state/backlog.h"
-#include "client_cli/client/transfer/tree_cursor.h"
+#include "client_cli/mirror/state/backlog.h"
+#include "client_cli/transfer/tree_cursor.h"
 #include "tests/sim/environment/sim_executor.h"
 
 namespace gfs::mirror {

@@ -1,9 +1,9 @@
 // The pure rules of a mirror: which removals count, and when a file is copied again.
 #include <gtest/gtest.h>
 
-#include "client_cli/client/mirror/copy/database_copy.h"
-#include "client_cli/client/mirror/copy/pacer.h"
-#include "client_cli/client/mirror/state/turnover.h"
+#include "client_cli/mirror/copy/database_copy.h"
+#include "client_cli/mirror/copy/pacer.h"
+#include "client_cli/mirror/state/turnover.h"
 
 namespace gfs::mirror {
 namespace {

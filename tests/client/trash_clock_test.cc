@@ -1,5 +1,5 @@
 // The trash of a mirror's disk keeps an entry for three days, whatever the wall clock does, also with a new process each day.
-#include "client_cli/client/mirror/disk/trash_clock.h"
+#include "client_cli/mirror/disk/trash_clock.h"
 
 #include <gtest/gtest.h>
 

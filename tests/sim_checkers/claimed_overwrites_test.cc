@@ -1,7 +1,7 @@
 // A claim that lapses changes its file, so a writer must end it exactly when the master knows of all its writes.
 #include "bus/messages/client/inode.h"
-#include "client_cli/client/mirror/mirror.h"
-#include "client_cli/client/transfer/target/target.h"
+#include "client_cli/mirror/mirror.h"
+#include "client_cli/transfer/target/target.h"
 #include "tests/sim_checkers/mount_fixture.h"
 
 namespace gfs::sim::mounts {

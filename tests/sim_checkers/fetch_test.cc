@@ -5,10 +5,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "client_cli/client/mirror/disk/mirror_disk.h"
-#include "client_cli/client/mirror/fetch/fetch_back.h"
-#include "client_cli/client/mirror/mirror.h"
-#include "client_cli/client/transfer/target/disk_tree.h"
+#include "client_cli/mirror/disk/mirror_disk.h"
+#include "client_cli/mirror/fetch/fetch_back.h"
+#include "client_cli/mirror/mirror.h"
+#include "client_cli/transfer/target/disk_tree.h"
 #include "master/backup/backup_file.h"
 #include "tests/sim/site/operator.h"
 #include "tests/sim_checkers/cluster_fixture.h"

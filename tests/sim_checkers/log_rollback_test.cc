@@ -1,5 +1,5 @@
 // The rollback of a log to a snapshot, while a program appends to it.
-#include "client_cli/client/transfer/rollback.h"
+#include "client_cli/transfer/rollback.h"
 #include "master/state/op.h"
 #include "tests/sim_checkers/mount_fixture.h"
 

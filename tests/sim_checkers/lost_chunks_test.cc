@@ -8,8 +8,8 @@
 #include "client_cli/client/follow.h"
 #include "client_cli/client/operations/files_at_risk.h"
 #include "client_cli/client/record_writer.h"
-#include "client_cli/client/transfer/target/cluster_tree.h"
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/target/cluster_tree.h"
+#include "client_cli/transfer/transfer.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {

@@ -3,8 +3,8 @@
 #include <set>
 
 #include "base/runtime/task_group.h"
-#include "client_cli/client/mirror/state/marker.h"
-#include "client_cli/client/transfer/target/target.h"
+#include "client_cli/mirror/state/marker.h"
+#include "client_cli/transfer/target/target.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {

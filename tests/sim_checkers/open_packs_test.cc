@@ -6,7 +6,7 @@
 #include "bus/messages/backup.h"
 #include "bus/messages/client/open_pack.h"
 #include "client_cli/client/filesystem_parts.h"
-#include "client_cli/client/transfer/packed_reads.h"
+#include "client_cli/transfer/packed_reads.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {

@@ -1,7 +1,7 @@
 // A site without an operator: power failures, a machine that does not return, and wrong clocks.
 #include <gmock/gmock.h>
 
-#include "client_cli/client/transfer/target/target.h"
+#include "client_cli/transfer/target/target.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {

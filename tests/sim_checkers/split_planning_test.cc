@@ -1,7 +1,7 @@
 // Dividing a directory into splits while its files change.
 #include <gmock/gmock.h>
 
-#include "client_cli/client/splits/split_planner.h"
+#include "client_cli/splits/split_planner.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {

@@ -24,6 +24,9 @@ LAYERS = [
     ["bus"],
     ["gossip"],
     ["master", "chunkserver", "client_cli/client"],
+    ["client_cli/transfer"],
+    ["client_cli/mirror", "client_cli/splits"],
+    ["client_cli/trash"],
     ["client_cli/embedded", "client_cli/c"],
     ["client_cli/cli", "client_cli/mount", "client_cli/s3"],
 ]
@@ -40,7 +43,7 @@ PARTS = {
     " < .|backup/continuous",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h < cluster < io < append < events < .|whole"
-    " < objects operations transfer < mirror splits < trash",
+    " < objects operations",
     "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < leases < ."
     " < fuse",
     "client_cli/s3": "protocol < gateway.h data/buffers.h < call.h < data < forms handlers|multipart < page < ."

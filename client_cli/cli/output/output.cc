@@ -10,7 +10,7 @@
 
 #include "bus/codec/base64.h"
 #include "client_cli/cli/output/interrupt.h"
-#include "client_cli/client/transfer/local/local_files.h"
+#include "client_cli/transfer/local/local_files.h"
 
 namespace gfs::cli {
 

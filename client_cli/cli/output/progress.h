@@ -12,7 +12,7 @@
 
 #include "base/time.h"
 #include "client_cli/cli/output/output.h"
-#include "client_cli/client/transfer/host.h"
+#include "client_cli/transfer/host.h"
 
 namespace gfs::cli {
 

@@ -7,7 +7,7 @@
 #include "bus/dial_errors.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/failed_attempts.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

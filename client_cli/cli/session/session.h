@@ -20,9 +20,9 @@
 #include "client_cli/cli/output/output.h"
 #include "client_cli/cli/session/machine_names.h"
 #include "client_cli/client/blocking.h"
-#include "client_cli/client/transfer/host.h"
-#include "client_cli/client/transfer/paths.h"
 #include "client_cli/embedded/shared_cluster.h"
+#include "client_cli/transfer/host.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

@@ -2,7 +2,7 @@
 
 #include "client_cli/cli/session/words.h"
 #include "client_cli/cli/transfer/earlier_copy.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

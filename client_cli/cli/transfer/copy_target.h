@@ -7,7 +7,7 @@
 
 #include "client_cli/cli/transfer/copy_record.h"
 #include "client_cli/cli/transfer/destination.h"
-#include "client_cli/client/transfer/tree_planner.h"
+#include "client_cli/transfer/tree_planner.h"
 
 namespace gfs::cli {
 

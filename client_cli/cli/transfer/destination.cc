@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

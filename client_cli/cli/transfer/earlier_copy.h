@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-#include "client_cli/client/transfer/tree_cursor.h"
+#include "client_cli/transfer/tree_cursor.h"
 
 namespace gfs::cli {
 

@@ -1,6 +1,6 @@
 #include "client_cli/cli/transfer/remote_log.h"
 
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

@@ -10,9 +10,9 @@
 #include <string>
 
 #include "client_cli/cli/session/session.h"
-#include "client_cli/client/transfer/transfer.h"
 #include "client_cli/client/whole/upload.h"
 #include "client_cli/client/whole/version_watch.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

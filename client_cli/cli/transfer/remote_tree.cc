@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "client_cli/cli/transfer/walk.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

@@ -8,7 +8,7 @@
 
 #include "client_cli/cli/session/session.h"
 #include "client_cli/cli/transfer/destination.h"
-#include "client_cli/client/transfer/tree_cursor.h"
+#include "client_cli/transfer/tree_cursor.h"
 
 namespace gfs::cli {
 

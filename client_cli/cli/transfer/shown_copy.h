@@ -4,7 +4,7 @@
 #include <chrono>
 
 #include "client_cli/cli/session/session.h"
-#include "client_cli/client/transfer/tree_copy.h"
+#include "client_cli/transfer/tree_copy.h"
 
 namespace gfs::cli {
 

@@ -6,7 +6,7 @@
 
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/client/cluster/pages.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

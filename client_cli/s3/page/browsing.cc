@@ -1,11 +1,11 @@
 #include "client_cli/s3/page/browsing.h"
 
-#include "client_cli/client/transfer/paths.h"
 #include "client_cli/s3/handlers/reads.h"
 #include "client_cli/s3/page/history.h"
 #include "client_cli/s3/protocol/digest.h"
 #include "client_cli/s3/protocol/media_types.h"
 #include "client_cli/s3/protocol/text.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::s3::page {
 

@@ -1,11 +1,11 @@
 #include "client_cli/s3/page/changes.h"
 
-#include "client_cli/client/transfer/paths.h"
 #include "client_cli/s3/data/payload.h"
 #include "client_cli/s3/handlers/writes.h"
 #include "client_cli/s3/page/history.h"
 #include "client_cli/s3/protocol/description.h"
 #include "client_cli/s3/protocol/text.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::s3::page {
 

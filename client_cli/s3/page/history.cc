@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "bus/dial_errors.h"
-#include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/trash/trashed_databases.h"
-#include "client_cli/client/trash/trashed_parents.h"
+#include "client_cli/transfer/paths.h"
+#include "client_cli/trash/trashed_databases.h"
+#include "client_cli/trash/trashed_parents.h"
 
 namespace gfs::s3::page {
 

@@ -1,8 +1,8 @@
 #include "client_cli/s3/page/visit.h"
 
 #include "bus/codec/base64.h"
-#include "client_cli/client/transfer/paths.h"
 #include "client_cli/s3/protocol/text.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::s3::page {
 

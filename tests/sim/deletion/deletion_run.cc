@@ -5,9 +5,9 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client_cli/client/directory_consumer.h"
-#include "client_cli/client/mirror/fetch/fetch_back.h"
 #include "client_cli/client/objects/objects.h"
 #include "client_cli/client/snapshots.h"
+#include "client_cli/mirror/fetch/fetch_back.h"
 #include "tests/sim/deletion/size_checker.h"
 #include "tests/sim/mirror/sides.h"
 

@@ -4,12 +4,12 @@
 
 #include "base/fetch_names.h"
 #include "base/probe.h"
-#include "client_cli/client/mirror/disk/mirror_disk.h"
-#include "client_cli/client/mirror/fetch/fetch_back.h"
-#include "client_cli/client/mirror/mirror.h"
-#include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/target/cluster_tree.h"
-#include "client_cli/client/transfer/target/disk_tree.h"
+#include "client_cli/mirror/disk/mirror_disk.h"
+#include "client_cli/mirror/fetch/fetch_back.h"
+#include "client_cli/mirror/mirror.h"
+#include "client_cli/transfer/paths.h"
+#include "client_cli/transfer/target/cluster_tree.h"
+#include "client_cli/transfer/target/disk_tree.h"
 #include "tests/sim/guarantees/stage.h"
 
 namespace gfs::sim::guarantees {

@@ -7,8 +7,8 @@
 #include <array>
 
 #include "base/random.h"
-#include "client_cli/client/mirror/options.h"
-#include "client_cli/client/mirror/state/names.h"
+#include "client_cli/mirror/options.h"
+#include "client_cli/mirror/state/names.h"
 
 namespace gfs::sim::guarantees {
 

@@ -2,9 +2,9 @@
 
 #include <filesystem>
 
-#include "client_cli/client/mirror/disk/mirror_disk.h"
-#include "client_cli/client/mirror/mirror.h"
-#include "client_cli/client/transfer/target/disk_tree.h"
+#include "client_cli/mirror/disk/mirror_disk.h"
+#include "client_cli/mirror/mirror.h"
+#include "client_cli/transfer/target/disk_tree.h"
 #include "tests/sim/guarantees/fetched_documents.h"
 
 namespace gfs::sim::guarantees {

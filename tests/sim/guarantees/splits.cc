@@ -4,9 +4,9 @@
 
 #include "base/probe.h"
 #include "client_cli/client/record_writer.h"
-#include "client_cli/client/splits/split_planner.h"
-#include "client_cli/client/splits/split_reader.h"
 #include "client_cli/client/whole/upload.h"
+#include "client_cli/splits/split_planner.h"
+#include "client_cli/splits/split_reader.h"
 #include "tests/sim/guarantees/versions.h"
 
 namespace gfs::sim::guarantees {

@@ -1,7 +1,7 @@
 #include "tests/sim/guarantees/stage.h"
 
 #include "client_cli/client/record_reader.h"
-#include "client_cli/client/transfer/jobs.h"
+#include "client_cli/transfer/jobs.h"
 #include "tests/sim/cluster/hardware.h"
 
 namespace gfs::sim::guarantees {

@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "client_cli/client/record_reader.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 #include "tests/sim/mirror/contents.h"
 #include "tests/sim/mirror/in_place_writers.h"
 

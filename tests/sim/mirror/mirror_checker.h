@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-#include "client_cli/client/transfer/target/cluster_tree.h"
+#include "client_cli/transfer/target/cluster_tree.h"
 #include "tests/sim/mirror/sides.h"
 
 namespace gfs::sim {

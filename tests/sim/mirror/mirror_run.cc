@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "client_cli/client/mirror/state/marker.h"
+#include "client_cli/mirror/state/marker.h"
 #include "tests/sim/mirror/in_place_writers.h"
 #include "tests/sim/mirror/mirror_checker.h"
 #include "tests/sim/mirror/source_users.h"

@@ -4,9 +4,9 @@
 #include <filesystem>
 
 #include "base/check.h"
-#include "client_cli/client/mirror/disk/mirror_disk.h"
-#include "client_cli/client/transfer/target/disk_tree.h"
-#include "client_cli/client/transfer/target/target.h"
+#include "client_cli/mirror/disk/mirror_disk.h"
+#include "client_cli/transfer/target/disk_tree.h"
+#include "client_cli/transfer/target/target.h"
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/keys/invitations.h"
 #include "tests/sim/workload/client.h"

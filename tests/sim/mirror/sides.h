@@ -3,7 +3,7 @@
 // Each cluster has its own network, so their host names do not collide. The mirror has a bus on each.
 #pragma once
 
-#include "client_cli/client/mirror/mirror.h"
+#include "client_cli/mirror/mirror.h"
 #include "tests/sim/cluster/cluster.h"
 
 namespace gfs::sim {

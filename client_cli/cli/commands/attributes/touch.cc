@@ -7,7 +7,7 @@
 #include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/shown_copy.h"
-#include "client_cli/client/transfer/local/local_attributes.h"
+#include "client_cli/transfer/local/local_attributes.h"
 
 namespace gfs::cli {
 

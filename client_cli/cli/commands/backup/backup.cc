@@ -7,7 +7,7 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/output/progress.h"
 #include "client_cli/cli/session/exit_code.h"
-#include "client_cli/client/transfer/local/local_files.h"
+#include "client_cli/transfer/local/local_files.h"
 #include "master/backup/backup_file.h"
 #include "master/backup/restore.h"
 

@@ -11,7 +11,7 @@
 #include "client_cli/cli/session/chunk_handle.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/server_choice.h"
-#include "client_cli/client/transfer/local/local_files.h"
+#include "client_cli/transfer/local/local_files.h"
 
 namespace gfs::cli {
 

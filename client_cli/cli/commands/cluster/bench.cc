@@ -7,8 +7,8 @@
 #include "client_cli/cli/output/progress.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
-#include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/paths.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

@@ -8,7 +8,7 @@
 
 #include "base/units.h"
 #include "client_cli/client/cluster/retry_policy.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

@@ -12,7 +12,7 @@
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/subscriber.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 #include "master/events/event_patterns.h"
 
 namespace gfs::cli {

@@ -3,7 +3,7 @@
 #include "client_cli/cli/commands/each_path.h"
 #include "client_cli/cli/output/progress.h"
 #include "client_cli/cli/transfer/remote_stream.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

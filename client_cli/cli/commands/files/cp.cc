@@ -3,8 +3,8 @@
 #include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/client/special_files.h"
-#include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/paths.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

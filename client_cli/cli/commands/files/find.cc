@@ -9,7 +9,7 @@
 #include "client_cli/cli/session/patterns.h"
 #include "client_cli/cli/transfer/walk.h"
 #include "client_cli/client/operations/files_at_risk.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

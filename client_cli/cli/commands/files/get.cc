@@ -16,9 +16,9 @@
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/cli/transfer/walk.h"
 #include "client_cli/client/special_files.h"
-#include "client_cli/client/transfer/local/local_attributes.h"
-#include "client_cli/client/transfer/local/local_tree.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/local/local_attributes.h"
+#include "client_cli/transfer/local/local_tree.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

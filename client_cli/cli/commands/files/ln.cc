@@ -3,7 +3,7 @@
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
 #include "client_cli/cli/transfer/remote_tree.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

@@ -9,7 +9,7 @@
 #include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/cli/transfer/walk.h"
-#include "client_cli/client/transfer/paths.h"
+#include "client_cli/transfer/paths.h"
 
 namespace gfs::cli {
 

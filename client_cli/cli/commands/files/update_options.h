@@ -6,7 +6,7 @@
 
 #include "client_cli/cli/session/arguments.h"
 #include "client_cli/cli/session/words.h"
-#include "client_cli/client/transfer/tree_planner.h"
+#include "client_cli/transfer/tree_planner.h"
 
 namespace gfs::cli {
 

@@ -1,4 +1,4 @@
-#include "client_cli/client/mirror/mirror.h"
+#include "client_cli/mirror/mirror.h"
 
 #include <sys/stat.h>
 
@@ -16,12 +16,12 @@
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/service.h"
 #include "client_cli/client/cluster/idle_pace.h"
-#include "client_cli/client/mirror/disk/mirror_disk.h"
-#include "client_cli/client/mirror/fetch/fetch_back.h"
-#include "client_cli/client/mirror/pairing.h"
-#include "client_cli/client/transfer/local/local_tree.h"
-#include "client_cli/client/transfer/target/disk_tree.h"
-#include "client_cli/client/transfer/target/target.h"
+#include "client_cli/mirror/disk/mirror_disk.h"
+#include "client_cli/mirror/fetch/fetch_back.h"
+#include "client_cli/mirror/pairing.h"
+#include "client_cli/transfer/local/local_tree.h"
+#include "client_cli/transfer/target/disk_tree.h"
+#include "client_cli/transfer/target/target.h"
 
 namespace gfs::cli {
 

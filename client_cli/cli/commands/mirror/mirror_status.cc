@@ -2,8 +2,8 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/exit_code.h"
-#include "client_cli/client/mirror/options.h"
-#include "client_cli/client/mirror/state/marker.h"
+#include "client_cli/mirror/options.h"
+#include "client_cli/mirror/state/marker.h"
 
 namespace gfs::cli {
 

@@ -2,7 +2,7 @@
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/request_option.h"
 #include "client_cli/cli/transfer/remote_log.h"
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

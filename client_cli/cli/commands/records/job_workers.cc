@@ -14,7 +14,7 @@
 #include "client_cli/cli/commands/records/process_tree.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/client/cluster/retry_policy.h"
-#include "client_cli/client/transfer/local/local_files.h"
+#include "client_cli/transfer/local/local_files.h"
 
 namespace gfs::cli {
 

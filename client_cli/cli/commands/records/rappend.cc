@@ -5,7 +5,7 @@
 #include "client_cli/cli/transfer/remote_log.h"
 #include "client_cli/client/append/appender.h"
 #include "client_cli/client/record_format.h"
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

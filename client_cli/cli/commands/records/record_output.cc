@@ -1,7 +1,7 @@
 #include "client_cli/cli/commands/records/record_output.h"
 
 #include "bus/codec/base64.h"
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

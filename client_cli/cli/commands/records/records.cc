@@ -3,7 +3,7 @@
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/client/record_reader.h"
-#include "client_cli/client/transfer/transfer.h"
+#include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 

@@ -4,7 +4,7 @@
 
 #include "base/config.h"
 #include "client_cli/cli/commands/setup/setting_text.h"
-#include "client_cli/client/transfer/local/local_files.h"
+#include "client_cli/transfer/local/local_files.h"
 
 namespace gfs::cli {
 

@@ -4,7 +4,7 @@
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/real_path.h"
 #include "client_cli/cli/session/request_option.h"
-#include "client_cli/client/transfer/rollback.h"
+#include "client_cli/transfer/rollback.h"
 
 namespace gfs::cli {
 

@@ -13,8 +13,8 @@
 #include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/client/filesystem_parts.h"
-#include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/trash/trashed_databases.h"
+#include "client_cli/transfer/paths.h"
+#include "client_cli/trash/trashed_databases.h"
 
 namespace gfs::cli {
 

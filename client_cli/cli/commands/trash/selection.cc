@@ -5,8 +5,8 @@
 
 #include "base/database_files.h"
 #include "client_cli/cli/transfer/shown_copy.h"
-#include "client_cli/client/transfer/paths.h"
-#include "client_cli/client/trash/trashed_databases.h"
+#include "client_cli/transfer/paths.h"
+#include "client_cli/trash/trashed_databases.h"
 
 namespace gfs::cli {
 

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "base/text.h"
-#include "client_cli/client/trash/trashed_databases.h"
+#include "client_cli/trash/trashed_databases.h"
 
 namespace gfs::cli {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client_cli/cli/session/session.h"
-#include "client_cli/client/trash/trashed_parents.h"
+#include "client_cli/trash/trashed_parents.h"
 
 namespace gfs::cli {
 

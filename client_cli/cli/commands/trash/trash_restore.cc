@@ -4,7 +4,7 @@
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/session/request_option.h"
-#include "client_cli/client/trash/trashed_databases.h"
+#include "client_cli/trash/trashed_databases.h"
 
 namespace gfs::cli {
 
