@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "client_cli/mount/files/open_report.h"
 #include "client_cli/mount/status.h"
 #include "client_cli/mount/volume_parts.h"

@@ -5,9 +5,9 @@
 #include <ranges>
 #include <set>
 
-#include "base/database_files.h"
 #include "base/encoding/hash64.h"
 #include "base/runtime/task_group.h"
+#include "bus/files/database_files.h"
 #include "bus/messages/client/inode.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/filesystem_parts.h"

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <map>
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "client_cli/mirror/copy/database_copy.h"
 
 namespace gfs::client {

@@ -1,6 +1,6 @@
 #include "master/backup/journal_marker.h"
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "master/namespace/database_journals.h"
 
 namespace gfs::master {

@@ -3,7 +3,7 @@
 #include <optional>
 #include <set>
 
-#include "base/fetch_names.h"
+#include "bus/files/fetch_names.h"
 
 namespace gfs::master {
 

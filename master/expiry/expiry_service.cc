@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "base/database_files.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "base/units.h"
+#include "bus/files/database_files.h"
 #include "bus/messages/client/mount.h"
 #include "master/expiry/expiry_estimate.h"
 #include "master/expiry/expiry_scan.h"

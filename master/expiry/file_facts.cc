@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/database_files.h"
 #include "base/mutant.h"
+#include "bus/files/database_files.h"
 #include "master/expiry/state/expirable.h"
 #include "master/expiry/state/write_order.h"
 

@@ -1,6 +1,6 @@
 #include "master/namespace/database_journals.h"
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 
 namespace gfs::master {
 

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "master/deletion/state/areas.h"
 #include "master/expiry/file_facts.h"
 #include "master/namespace/tree_walk.h"

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/database_files.h"
 #include "base/log.h"
 #include "base/runtime/chores.h"
+#include "bus/files/database_files.h"
 #include "master/namespace/tree_walk.h"
 #include "master/repair/located_chunks.h"
 #include "master/services/answers/name_answers.h"

@@ -4,9 +4,9 @@
 #include <deque>
 #include <vector>
 
-#include "base/database_files.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "bus/files/database_files.h"
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/cluster/links.h"
 #include "client_cli/client/io/chunk_writer.h"

@@ -12,7 +12,7 @@
 
 #include <set>
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "client_cli/mirror/copy/staging.h"
 #include "client_cli/mirror/state/context.h"
 

@@ -5,8 +5,8 @@
 #include <ranges>
 #include <set>
 
-#include "base/fetch_names.h"
 #include "base/mutant.h"
+#include "bus/files/fetch_names.h"
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/operations/files_at_risk.h"
 #include "client_cli/mirror/copy/database_copy.h"

@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "base/restored_order.h"
+#include "bus/files/restored_order.h"
 #include "client_cli/mirror/state/marker.h"
 
 namespace gfs::mirror {

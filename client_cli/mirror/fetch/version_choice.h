@@ -11,7 +11,7 @@
 
 #include <algorithm>
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "client_cli/mirror/fetch/source_history.h"
 
 namespace gfs::mirror {

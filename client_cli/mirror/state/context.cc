@@ -1,6 +1,6 @@
 #include "client_cli/mirror/state/context.h"
 
-#include "base/restored_order.h"
+#include "bus/files/restored_order.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/transfer/target/descriptions.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/encoding/hash64.h"
-#include "base/fetch_names.h"
+#include "bus/files/fetch_names.h"
 #include "client_cli/transfer/target/cluster_tree.h"
 
 namespace gfs::mirror {

@@ -1,7 +1,7 @@
 #include "client_cli/mount/files/packed_writes.h"
 
-#include "base/database_files.h"
 #include "base/probe.h"
+#include "bus/files/database_files.h"
 
 namespace gfs::mount {
 namespace {

@@ -1,7 +1,7 @@
 // Recognizes the files whose last write a restored master has found on the chunkservers. Pure.
 #pragma once
 
-#include "base/restored_order.h"
+#include "bus/files/restored_order.h"
 #include "master/expiry/state/write_order.h"
 #include "master/state/state.h"
 

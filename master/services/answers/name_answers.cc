@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "master/expiry/state/write_order.h"
 #include "master/namespace/path.h"
 

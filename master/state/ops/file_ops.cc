@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "base/restored_order.h"
+#include "bus/files/restored_order.h"
 #include "master/expiry/state/write_order.h"
 #include "master/namespace/rules.h"
 #include "master/namespace/uploads.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/fetch_names.h"
+#include "bus/files/fetch_names.h"
 #include "bus/messages/client/master.h"
 #include "master/namespace/naming.h"
 #include "master/namespace/removal.h"

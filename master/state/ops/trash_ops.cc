@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "master/deletion/state/areas.h"
 #include "master/namespace/hard_links.h"
 #include "master/namespace/removal.h"

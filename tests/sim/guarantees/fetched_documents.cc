@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/fetch_names.h"
 #include "base/probe.h"
+#include "bus/files/fetch_names.h"
 #include "client_cli/mirror/disk/mirror_disk.h"
 #include "client_cli/mirror/fetch/fetch_back.h"
 #include "client_cli/mirror/mirror.h"

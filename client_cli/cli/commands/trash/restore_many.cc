@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/database_files.h"
 #include "base/units.h"
+#include "bus/files/database_files.h"
 #include "client_cli/cli/commands/trash/selection.h"
 #include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/shown_copy.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 #include "client_cli/cli/transfer/shown_copy.h"
 #include "client_cli/transfer/paths.h"
 #include "client_cli/trash/trashed_databases.h"

@@ -1,4 +1,4 @@
-#include "base/database_files.h"
+#include "bus/files/database_files.h"
 
 #include <array>
 
