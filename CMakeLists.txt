@@ -91,7 +91,7 @@ gfs_layer(gfs_gossip FOLDER gossip LINK gfs_bus)
 # Apart, as clients need no HTTP server.
 gfs_layer(gfs_http FOLDER base/monitoring ONLY "/http_(server|socket).cc" LINK gfs_base gfs_lib_http)
 gfs_layer(gfs_monitoring FOLDER bus/monitoring LINK gfs_bus gfs_http gfs_lib_json)
-set(master_tables "/master/(chunks|namespace)/")
+set(master_tables "/master/state/(chunks|namespace)/")
 gfs_layer(gfs_master_tables HOT FOLDER master ONLY ${master_tables} LINK gfs_bus)
 gfs_layer(gfs_master FOLDER master EXCLUDE ${master_tables} LINK gfs_master_tables gfs_gossip gfs_monitoring)
 gfs_layer(gfs_chunkserver FOLDER chunkserver LINK gfs_gossip gfs_monitoring)
@@ -103,8 +103,8 @@ gfs_layer(gfs_s3_server FOLDER client_cli/s3/server LINK gfs_s3 gfs_embedded gfs
 gfs_layer(gfs_cli_commands FOLDER client_cli/cli LINK gfs_embedded gfs_transfer gfs_lib_cli)
 gfs_optimize_less(gfs_cli_commands)
 
-add_custom_command(OUTPUT page.cc DEPENDS master/web/page.html base/web/theme.css cmake/embed_page.cmake
-  COMMAND ${CMAKE_COMMAND} -DPAGE=${PROJECT_SOURCE_DIR}/master/web/page.html -DSOURCE=page.cc
+add_custom_command(OUTPUT page.cc DEPENDS master/health/web/page.html base/web/theme.css cmake/embed_page.cmake
+  COMMAND ${CMAKE_COMMAND} -DPAGE=${PROJECT_SOURCE_DIR}/master/health/web/page.html -DSOURCE=page.cc
     -DTHEME=${PROJECT_SOURCE_DIR}/base/web/theme.css -P ${PROJECT_SOURCE_DIR}/cmake/embed_page.cmake)
 target_sources(gfs_master PRIVATE ${PROJECT_BINARY_DIR}/page.cc)
 file(GLOB assets CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/client_cli/s3/page/web/* ${PROJECT_SOURCE_DIR}/base/web/*)

@@ -92,6 +92,7 @@ enum class Cause : std::uint8_t {
   key_revoked,         // the peer keeps refusing this key
   other_keys,          // only one end uses keys, or the peer has none of the expected keys
   needs_recovery,      // an operator must recover the group of masters
+  other_protocol,      // the peer runs a version of gfs with another protocol number
 };
 
 struct Error {

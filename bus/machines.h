@@ -1,5 +1,5 @@
 // Machines: masters and chunkservers as an operator counts them. The leader names the machine of each master
-// (master/consensus/machine_name.h); a chunkserver's machine has the server's name. Pure.
+// (master/log/consensus/machine_name.h); a chunkserver's machine has the server's name. Pure.
 #pragma once
 
 #include <optional>

@@ -2,7 +2,7 @@
 file(READ ${PAGE} html)
 file(READ ${THEME} theme)
 string(REPLACE "/* theme.css */" "${theme}" html "${html}")
-file(WRITE ${SOURCE} "#include <master/web/page.h>
+file(WRITE ${SOURCE} "#include <master/health/web/page.h>
 namespace gfs::master {
 std::string_view page_html() { return R\"page(${html})page\"; }
 }

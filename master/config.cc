@@ -10,7 +10,7 @@
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
 #include "bus/security/token.h"
-#include "master/alerts/alert_sender.h"
+#include "master/health/alerts/alert_sender.h"
 #include "master/state/epoch.h"
 
 namespace gfs::master {

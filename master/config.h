@@ -4,8 +4,8 @@
 #include <string>
 
 #include "bus/monitoring/monitor_settings.h"
+#include "master/files/shadow/shadow.h"
 #include "master/master.h"
-#include "master/shadow/shadow.h"
 
 namespace gfs::master {
 

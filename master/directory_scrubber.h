@@ -11,8 +11,8 @@
 
 #include "base/runtime/task.h"
 #include "base/time.h"
-#include "master/events/event_log.h"
-#include "master/journal/log_store.h"
+#include "master/log/events/event_log.h"
+#include "master/log/journal/log_store.h"
 
 namespace gfs::master {
 

@@ -7,12 +7,12 @@
 #include "bus/listen_address.h"
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "gossip/gossip_metrics.h"
-#include "master/backup/epoch_confirmation.h"
-#include "master/consensus/machine_name.h"
-#include "master/health/live_health.h"
+#include "master/cluster/space/first_counts.h"
+#include "master/files/backup/epoch_confirmation.h"
+#include "master/files/mounts/older_clients.h"
+#include "master/health/report/live_health.h"
 #include "master/history_copier.h"
-#include "master/mounts/older_clients.h"
-#include "master/space/first_counts.h"
+#include "master/log/consensus/machine_name.h"
 
 namespace gfs::master {
 

@@ -31,13 +31,13 @@
 #include "bus/zmq/keys/node_key.h"
 #include "bus/zmq/zmq_context.h"
 #include "gossip/gossip_service.h"
-#include "master/alerts/alert_sender.h"
-#include "master/backup/continuous/local_backup_disk.h"
-#include "master/backup/restore.h"
 #include "master/config.h"
-#include "master/recovery/identity.h"
+#include "master/files/backup/continuous/local_backup_disk.h"
+#include "master/files/backup/restore.h"
+#include "master/health/alerts/alert_sender.h"
+#include "master/health/web/page.h"
+#include "master/log/recovery/identity.h"
 #include "master/start_check.h"
-#include "master/web/page.h"
 
 namespace gfs::master {
 

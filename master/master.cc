@@ -7,11 +7,11 @@
 #include "base/log.h"
 #include "bus/host_address.h"
 #include "bus/monitoring/status_json.h"
-#include "master/consensus/follower_service.h"
-#include "master/consensus/machine_name.h"
+#include "master/cluster/masters/follower_service.h"
 #include "master/failed_start.h"
 #include "master/history_copier.h"
 #include "master/leadership.h"
+#include "master/log/consensus/machine_name.h"
 #include "master/replica.h"
 #include "master/replica_metrics.h"
 

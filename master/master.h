@@ -24,8 +24,8 @@
 
 namespace gfs::master {
 
-struct AlertMessage;  // master/alerts/alert_queue.h
-struct Backup;        // master/backup/backup_file.h
+struct AlertMessage;  // master/health/alerts/alert_queue.h
+struct Backup;        // master/files/backup/backup_file.h
 
 struct Settings {
   bus::ListenAt listen;    // control and events; data is unused

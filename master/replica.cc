@@ -5,15 +5,15 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "master/backup/restore.h"
-#include "master/consensus/lost_group_check.h"
-#include "master/consensus/mending.h"
-#include "master/consensus/recovery_error.h"
-#include "master/consensus/superseded_file.h"
+#include "master/cluster/keys/path_limit.h"
+#include "master/cluster/masters/lost_group_check.h"
+#include "master/cluster/servers/probes/takeover_check.h"
+#include "master/files/backup/restore.h"
 #include "master/history_copier.h"
-#include "master/keys/path_limit.h"
-#include "master/recovery/epoch_adoption.h"
-#include "master/servers/probes/takeover_check.h"
+#include "master/log/consensus/mending.h"
+#include "master/log/consensus/recovery_error.h"
+#include "master/log/consensus/superseded_file.h"
+#include "master/log/recovery/epoch_adoption.h"
 
 namespace gfs::master {
 

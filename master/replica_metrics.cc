@@ -1,8 +1,8 @@
 #include "master/replica_metrics.h"
 
 #include "bus/monitoring/node_metrics.h"
-#include "master/monitoring/cluster_metrics.h"
-#include "master/monitoring/counters.h"
+#include "master/log/monitoring/cluster_metrics.h"
+#include "master/log/monitoring/counters.h"
 
 namespace gfs::master {
 

@@ -6,7 +6,7 @@
 
 #include "bus/security/key_file.h"
 #include "bus/start_checks.h"
-#include "master/recovery/identity.h"
+#include "master/log/recovery/identity.h"
 
 namespace gfs::master {
 

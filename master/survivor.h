@@ -8,8 +8,8 @@
 // Owned by Replica; lives on its loop.
 #pragma once
 
-#include "master/consensus/raft_driver.h"
-#include "master/services/stale_reads.h"
+#include "master/files/services/stale_reads.h"
+#include "master/log/consensus/raft_driver.h"
 
 namespace gfs::master {
 

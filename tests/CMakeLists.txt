@@ -45,9 +45,9 @@ target_precompile_headers(gfs_test_headers PRIVATE <gmock/gmock.h> <gtest/gtest.
 add_custom_target(unit_tests)  # builds what the sanitized run needs, and nothing else
 
 # These run a few seeds with the sanitizers (sanitized.h), and all of them in release_test.
-set(tests_in_both_builds master/checkpoint/frozen_state_test.cc master/state/state_snapshots_test.cc
-  master/state/stepwise_copy_test.cc master/consensus/raft/group_fixture.cc master/consensus/raft/random_fixture.cc
-  master/consensus/raft/random_runs_test.cc)
+set(tests_in_both_builds master/log/checkpoint/frozen_state_test.cc master/state/state_snapshots_test.cc
+  master/state/stepwise_copy_test.cc master/log/consensus/raft/group_fixture.cc master/log/consensus/raft/random_fixture.cc
+  master/log/consensus/raft/random_runs_test.cc)
 list(TRANSFORM tests_in_both_builds PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 # gfs_link_first(PROGRAM LAYER...). The linker keeps the first copy of an inline function. If that is the unoptimized copy

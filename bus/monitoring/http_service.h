@@ -9,7 +9,7 @@
 // In a cluster with keys, all paths but the first two need a bearer token with the role `metrics`, and non-loopback
 // addresses use TLS. A browser does not send a token at first, so the refusal contains the empty page, which prompts
 // for it. SIGHUP reloads the certificate. An unusable certificate never stops the daemon.
-// The page also accepts the tokens that master/web/page_service.h lists.
+// The page also accepts the tokens that master/health/web/page_service.h lists.
 //
 // Owned by the composition root, and used on the loop's thread.
 #pragma once

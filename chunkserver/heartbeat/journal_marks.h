@@ -1,4 +1,4 @@
-// JournalMarks: keeps what the master reports of the journals of databases (master/backup/stale_journals.h).
+// JournalMarks: keeps what the master reports of the journals of databases (master/files/backup/stale_journals.h).
 //
 // DATA/journal_marks: a CRC32C, and a bus::MarkJournals::Reply. It is replaced immediately, but on average at most once
 // a second.

@@ -1,7 +1,7 @@
 // DelayedChunks: the chunks whose writers have to wait at this primary, for the heartbeat.
 //
 // The master uses the list to tell a busy chunk from a failing one, and to replace members that are down or impaired
-// (master/overload/delay_monitor.h).
+// (master/cluster/overload/delay_monitor.h).
 //
 // Owned by PrimaryOrder; lives on its executor's thread.
 #pragma once

@@ -1,4 +1,4 @@
-// GrowthFeed: tells the master which chunks have grown, for its live events (master/services/live_sizes.h).
+// GrowthFeed: tells the master which chunks have grown, for its live events (master/files/services/live_sizes.h).
 //
 // The master polls only while a client subscribes. Without polls the feed records nothing. With them, a write only
 // marks its chunk, so it never waits for the master, and the feed holds at most one entry for each chunk.

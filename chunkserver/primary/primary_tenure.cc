@@ -48,7 +48,7 @@ Result<PrimaryOrder::Chunk> PrimaryOrder::primary_of(ChunkHandle handle, Version
   if (chunk.version > version) {
     return fail(Code::stale_version, "chunk {} version {}: version {} is active", handle, version, chunk.version);
   }
-  // While the lease had expired, the master may have taken the version for frozen (master/layout/write_barrier.h).
+  // While the lease had expired, the master may have taken the version for frozen (master/cluster/layout/write_barrier.h).
   if (session_.since() > chunk.ordered) found->second->frozen = true;
   return found->second;
 }

@@ -1,7 +1,7 @@
 // ReturnGate: keeps clients from a replica that has returned with its disk, until it is known to be current.
 //
 // A disk can forget its last writes and leave no trace of them. So the master compares the positions of all replicas
-// with those of the reachable members (master/repair/replica_comparison.h). A replica that has taken a mutation or a
+// with those of the reachable members (master/cluster/repair/replica_comparison.h). A replica that has taken a mutation or a
 // version since needs no comparison, because its primary has checked the position.
 //
 // Pure. Owned by ChunkServer.

@@ -1,4 +1,4 @@
-// Alerts: which alerts were sent, and which are muted, by the key of their subject (master/alerts/alert_subject.h). They
+// Alerts: which alerts were sent, and which are muted, by the key of their subject (master/health/alerts/alert_subject.h). They
 // are in the log, so that the next leader neither repeats an alert nor forgets to resolve it.
 //
 // Pure: part of the state that the log rebuilds. Owned by MasterState.

@@ -23,7 +23,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "bus/messages/types.h"
-#include "master/containers/cow.h"
+#include "master/state/containers/cow.h"
 
 namespace gfs::master {
 

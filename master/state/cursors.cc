@@ -5,7 +5,7 @@
 
 #include "base/encoding/little_endian.h"
 #include "base/map_lookup.h"
-#include "master/namespace/path.h"
+#include "master/state/namespace/path.h"
 
 namespace gfs::master {
 

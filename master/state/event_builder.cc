@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "master/namespace/path.h"
+#include "master/state/namespace/path.h"
 
 namespace gfs::master {
 

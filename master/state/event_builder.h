@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "bus/messages/events.h"
-#include "master/chunks/chunk.h"
+#include "master/state/chunks/chunk.h"
 #include "master/state/client_sessions.h"
 #include "master/state/file_events.h"
 #include "master/state/op.h"

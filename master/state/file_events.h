@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "bus/messages/events.h"
-#include "master/namespace/namespace.h"
+#include "master/state/namespace/namespace.h"
 
 namespace gfs::master {
 

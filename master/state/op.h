@@ -6,14 +6,11 @@
 #include <variant>
 
 #include "base/bytes.h"
-#include "master/consensus/state/member_ops.h"
-#include "master/expiry/state/expiry_ops.h"
-#include "master/keys/state/key_ops.h"
-#include "master/mounts/state/mount_ops.h"
-#include "master/objects/state/object_ops.h"
-#include "master/packs/state/pack_ops.h"
-#include "master/queues/state/processed_files.h"
-#include "master/queues/state/queue_ops.h"
+#include "master/state/consensus/member_ops.h"
+#include "master/state/expiry/expiry_ops.h"
+#include "master/state/keys/key_ops.h"
+#include "master/state/mounts/mount_ops.h"
+#include "master/state/objects/object_ops.h"
 #include "master/state/ops/alert_ops.h"
 #include "master/state/ops/chunk_ops.h"
 #include "master/state/ops/copy_ops.h"
@@ -28,8 +25,11 @@
 #include "master/state/ops/share_ops.h"
 #include "master/state/ops/snapshot_ops.h"
 #include "master/state/ops/trash_ops.h"
-#include "master/versions/state/version_ops.h"
-#include "master/work/state/work_ops.h"
+#include "master/state/packs/pack_ops.h"
+#include "master/state/queues/processed_files.h"
+#include "master/state/queues/queue_ops.h"
+#include "master/state/versions/version_ops.h"
+#include "master/state/work/work_ops.h"
 
 namespace gfs::master {
 

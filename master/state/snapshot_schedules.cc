@@ -1,8 +1,8 @@
 #include "master/state/snapshot_schedules.h"
 
 #include "base/encoding/little_endian.h"
-#include "master/namespace/path.h"
-#include "master/namespace/snapshots.h"
+#include "master/state/namespace/path.h"
+#include "master/state/namespace/snapshots.h"
 
 namespace gfs::master {
 

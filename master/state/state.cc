@@ -6,9 +6,9 @@
 #include "base/encoding/hash64.h"
 #include "base/map_lookup.h"
 #include "base/mutant.h"
-#include "master/expiry/state/write_order.h"
-#include "master/namespace/consistency.h"
-#include "master/namespace/path.h"
+#include "master/state/expiry/write_order.h"
+#include "master/state/namespace/consistency.h"
+#include "master/state/namespace/path.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {

@@ -4,13 +4,13 @@
 
 #include "base/mutant.h"
 #include "bus/messages/client/object.h"
-#include "master/deletion/state/areas.h"
-#include "master/expiry/state/expirable.h"
-#include "master/expiry/state/write_order.h"
-#include "master/namespace/rules.h"
-#include "master/namespace/tree_copy.h"
-#include "master/namespace/uploads.h"
-#include "master/namespace/xattrs.h"
+#include "master/state/deletion/areas.h"
+#include "master/state/expiry/expirable.h"
+#include "master/state/expiry/write_order.h"
+#include "master/state/namespace/rules.h"
+#include "master/state/namespace/tree_copy.h"
+#include "master/state/namespace/uploads.h"
+#include "master/state/namespace/xattrs.h"
 #include "master/state/stepwise_copy.h"
 
 namespace gfs::master {

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "master/namespace/naming.h"
-#include "master/queues/state/arrivals.h"
 #include "master/state/file_events.h"
+#include "master/state/namespace/naming.h"
+#include "master/state/queues/arrivals.h"
 #include "master/state/state.h"
 
 namespace gfs::master {

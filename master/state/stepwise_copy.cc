@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "master/namespace/tree_copy.h"
+#include "master/state/namespace/tree_copy.h"
 
 namespace gfs::master {
 

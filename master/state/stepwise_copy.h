@@ -17,8 +17,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "master/chunks/chunk_table.h"
-#include "master/namespace/namespace.h"
+#include "master/state/chunks/chunk_table.h"
+#include "master/state/namespace/namespace.h"
 
 namespace gfs::master {
 

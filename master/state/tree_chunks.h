@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "master/namespace/tree_copy.h"
+#include "master/state/namespace/tree_copy.h"
 #include "master/state/state.h"
 
 namespace gfs::master {

@@ -15,8 +15,8 @@
 #include "base/runtime/event_loop.h"
 #include "chunkserver/format/chunk_format.h"
 #include "chunkserver/journal/index_page.h"
-#include "master/checkpoint/checkpointer.h"
-#include "master/recovery/identity.h"
+#include "master/log/checkpoint/checkpointer.h"
+#include "master/log/recovery/identity.h"
 
 namespace gfs::bench {
 namespace {

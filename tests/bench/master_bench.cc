@@ -24,8 +24,8 @@
 #include "base/runtime/event_loop.h"
 #include "base/runtime/task_group.h"
 #include "base/units.h"
-#include "master/checkpoint/checkpointer.h"
-#include "master/journal/journal.h"
+#include "master/log/checkpoint/checkpointer.h"
+#include "master/log/journal/journal.h"
 #include "master/master.h"
 #include "tests/bench/processes.h"
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "master/repair/balance_planner.h"
-#include "master/repair/chunk_census.h"
-#include "master/repair/repair_planner.h"
+#include "master/cluster/repair/balance_planner.h"
+#include "master/cluster/repair/chunk_census.h"
+#include "master/cluster/repair/repair_planner.h"
 
 namespace gfs::master {
 namespace {

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 
 #include "client_cli/client/operations/files_at_risk.h"
-#include "master/services/answers/name_answers.h"
-#include "master/services/answers/tree_answers.h"
+#include "master/files/services/answers/name_answers.h"
+#include "master/files/services/answers/tree_answers.h"
 #include "tests/client/fake_cluster.h"
 
 namespace gfs::client::fake {

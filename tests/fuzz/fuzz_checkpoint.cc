@@ -8,8 +8,8 @@
 #include <string>
 
 #include "base/bytes.h"
-#include "master/checkpoint/checkpoint_format.h"
-#include "master/checkpoint/frozen_state.h"
+#include "master/log/checkpoint/checkpoint_format.h"
+#include "master/log/checkpoint/frozen_state.h"
 
 namespace {
 

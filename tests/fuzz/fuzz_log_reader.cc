@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "master/journal/log_reader.h"
+#include "master/log/journal/log_reader.h"
 #include "master/state/op.h"
 
 namespace {

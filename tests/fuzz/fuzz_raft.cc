@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <vector>
 
-#include "master/consensus/raft/raft.h"
+#include "master/log/consensus/raft/raft.h"
 
 namespace {
 

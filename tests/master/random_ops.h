@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/random.h"
-#include "master/expiry/state/expirable.h"
+#include "master/state/expiry/expirable.h"
 #include "master/state/op.h"
 #include "master/state/state.h"
 #include "master/state/tree_chunks.h"

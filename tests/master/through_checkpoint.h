@@ -1,7 +1,7 @@
 // Saves a state as the pieces of a checkpoint, and loads it again.
 #pragma once
 
-#include "master/checkpoint/frozen_state.h"
+#include "master/log/checkpoint/frozen_state.h"
 
 namespace gfs::master {
 

@@ -1,4 +1,4 @@
-# raft_check: every state of a small group of masters. The unit tests of master/consensus/raft use the masters of its model, too.
+# raft_check: every state of a small group of masters. The unit tests of master/log/consensus/raft use the masters of its model, too.
 add_library(gfs_raft_check STATIC node.cc search.cc)
 target_link_libraries(gfs_raft_check PUBLIC gfs_master)
 target_compile_options(gfs_raft_check PRIVATE -O2 -U_FORTIFY_SOURCE)  # it looks up millions of states

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "master/consensus/raft/members.h"
+#include "master/state/consensus/members.h"
 
 namespace gfs::master::raft {
 

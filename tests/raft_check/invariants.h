@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-#include "master/consensus/raft/raft.h"
+#include "master/log/consensus/raft/raft.h"
 #include "tests/raft_check/entry.h"
 
 namespace gfs::master::raft {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "master/consensus/raft/raft.h"
+#include "master/log/consensus/raft/raft.h"
 #include "tests/raft_check/invariants.h"
 
 namespace gfs::master::raft {

@@ -9,7 +9,7 @@
 #include "client_cli/mirror/fetch/fetch_back.h"
 #include "client_cli/mirror/mirror.h"
 #include "client_cli/transfer/target/disk_tree.h"
-#include "master/backup/backup_file.h"
+#include "master/files/backup/backup_file.h"
 #include "tests/sim/site/operator.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 

@@ -3,7 +3,7 @@
 
 #include "client_cli/client/job_feed.h"
 #include "client_cli/client/record_writer.h"
-#include "master/queues/group_monitor.h"
+#include "master/files/queues/group_monitor.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "client_cli/client/operations/machine_removal.h"
-#include "master/servers/space_account.h"
+#include "master/cluster/servers/space_account.h"
 #include "tests/sim/mount/scene.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 

@@ -1,6 +1,6 @@
 // A file is overwritten after a backup, and the master is then restored to the state of that backup.
 #include "client_cli/transfer/rollback.h"
-#include "master/backup/backup_file.h"
+#include "master/files/backup/backup_file.h"
 #include "tests/sim/site/operator.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 

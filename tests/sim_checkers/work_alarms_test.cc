@@ -6,7 +6,7 @@
 #include "client_cli/client/record_writer.h"
 #include "client_cli/client/subscriber.h"
 #include "client_cli/client/whole/upload.h"
-#include "master/alerts/alert_subject.h"
+#include "master/health/alerts/alert_subject.h"
 #include "tests/sim/keys/invitations.h"
 #include "tests/sim/workload/client.h"
 #include "tests/sim_checkers/mount_fixture.h"

@@ -280,12 +280,12 @@ class Recommendations(unittest.TestCase):
             self.fail("\n".join(["correct these texts, or add commands of other software to FOREIGN:", *problems]))
 
     def test_page(self) -> None:
-        self.check_files("master/web/page.html")
+        self.check_files("master/health/web/page.html")
 
     def test_health_advice_on_the_page(self) -> None:
         """The page puts gfs-cli before each quoted text, unless its pattern exempts the text."""
-        [exempt] = re.findall(r"<code>\$\{/(.*)/\.test", (ROOT / "master/web/page.html").read_text(encoding="utf-8"))
-        paths = [ROOT / "bus/monitoring/health_codes.h", *ROOT.glob("master/health/*.cc")]
+        [exempt] = re.findall(r"<code>\$\{/(.*)/\.test", (ROOT / "master/health/web/page.html").read_text(encoding="utf-8"))
+        paths = [ROOT / "bus/monitoring/health_codes.h", *ROOT.glob("master/health/report/*.cc")]
         messages = [message for path in paths for _, message in cpp_strings(path.read_text(encoding="utf-8"))]
         starts = {one.split()[0] for message in messages for one in re.findall(r"`([^`{][^`]*)`", message)
                   if not re.match(exempt, one)}

@@ -35,12 +35,13 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # The same inside a folder: a part includes only parts to its left. "." are the files that stand in the folder itself.
 # Folders that are joined by "|" form one part.
 PARTS = {
-    "master": "containers monitoring < namespace chunks consensus/raft < state|keys/state|queues/state|mounts/state"
-    "|consensus/state|deletion/state|expiry/state|packs/state|objects/state|backup/state|versions/state|work/state"
-    " < journal < events servers < keys checkpoint < layout < overload versions repair recovery < backup space"
-    " < consensus"
-    " < deletion < expiry packs < objects queues < services < work < health mounts < alerts shadow < web"
-    " < .|backup/continuous",
+    "master": "state < log < cluster < files < health < migration < .|files/backup/continuous",
+    "master/state": "containers < namespace chunks < .|ops|keys|queues|mounts|consensus|deletion|expiry|packs|objects"
+    "|backup|versions|work",
+    "master/log": "monitoring consensus/raft < journal < events < checkpoint < recovery < consensus < .",
+    "master/cluster": "servers < keys < layout < overload repair < space packs masters < .",
+    "master/files": "events versions < backup < expiry < objects queues < services < mounts shadow < .",
+    "master/health": "work < report < alerts < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
     "client_cli/client": "settings.h file.h appends.h < cluster < io < append < events < .|whole"
     " < objects operations",
@@ -52,25 +53,7 @@ PARTS = {
 }
 
 # Decisions and formats without I/O: fed with values and asked for values.
-PURE = (
-    "master/backup/state",
-    "master/containers",
-    "master/namespace",
-    "master/chunks",
-    "master/consensus/raft",
-    "master/consensus/state",
-    "master/deletion",
-    "master/expiry/state",
-    "master/keys/state",
-    "master/mounts/state",
-    "master/objects/state",
-    "master/packs/state",
-    "master/queues/state",
-    "master/state",
-    "master/versions/state",
-    "master/work/state",
-    "chunkserver/format",
-)
+PURE = ("master/state", "master/log/consensus/raft", "chunkserver/format")
 IMPURE = ("bus/endpoint.h", "base/disk/", "base/runtime/")
 
 # tests/sim/main.cc says how much faster than real time a run was.
@@ -139,14 +122,17 @@ def check_include(path: str, target: str, quoted: bool) -> str | None:
         return f"{mine[0]} includes {target}: neighbours never include one another"
     if any(below(path, folder) for folder in PURE) and target.startswith(IMPURE):
         return f"includes {target}: this folder is pure"
-    if theirs[0] != mine[0] or mine[0] not in PARTS:
-        return None
-    here, there = part_of(path, mine[0]), part_of(target, mine[0])
+    shared = (folder for folder in PARTS if below(path, folder) and below(target, folder))
+    return next(filter(None, (check_parts(path, target, folder) for folder in shared)), None)
+
+
+def check_parts(path: str, target: str, folder: str) -> str | None:
+    here, there = part_of(path, folder), part_of(target, folder)
     for name, (_, column) in ((path, here), (target, there)):
         if column is None:
-            return f"{name} stands in no part of {mine[0]} that tidy.py knows"
+            return f"{name} stands in no part of {folder} that tidy.py knows"
     if here[0] != there[0] and (there[1] or 0) >= (here[1] or 0):
-        return f"{here[0]} includes {target}: in {mine[0]} the order is {PARTS[mine[0]]}"
+        return f"{here[0]} includes {target}: in {folder} the order is {PARTS[folder]}"
     return None
 
 

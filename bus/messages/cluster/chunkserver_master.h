@@ -225,7 +225,7 @@ struct SealChunk {
 // Order to an active primary: cut the chunk to `length` bytes on every member, in order with the writes. A shorter
 // chunk does not change. Idempotent: an order does nothing if its number is not above the last one that was carried
 // out, so a late copy of it removes nothing that was written since. Errors as for WriteChunk.
-// With the chunk size as its `length`, it only records `ctime_ns` (master/layout/change_stamp.h).
+// With the chunk size as its `length`, it only records `ctime_ns` (master/cluster/layout/change_stamp.h).
 struct TruncateChunk {
   static constexpr std::string_view kind = "server.truncate_chunk";
   static constexpr Roles senders = kMaster;

@@ -1,4 +1,4 @@
-// Measures the speed of a chunkserver's network link (master/overload/link_tests.h).
+// Measures the speed of a chunkserver's network link (master/cluster/overload/link_tests.h).
 #pragma once
 
 #include "bus/messages/types.h"

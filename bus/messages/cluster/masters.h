@@ -19,7 +19,7 @@ struct MasterInfo {
   bool operator==(const MasterInfo&) const = default;
 };
 
-// A one-way Raft message (master/consensus/raft/message.h).
+// A one-way Raft message (master/log/consensus/raft/message.h).
 struct GroupMessage {
   static constexpr std::string_view kind = "master.group";
   static constexpr Roles senders = kMaster;

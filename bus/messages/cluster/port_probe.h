@@ -1,4 +1,4 @@
-// Tests whether one chunkserver reaches the control port and the data port of another (master/servers/probes/port_loop.h).
+// Tests whether one chunkserver reaches the control port and the data port of another (master/cluster/servers/probes/port_loop.h).
 #pragma once
 
 #include "bus/messages/types.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/mutant.h"
-#include "master/namespace/rules.h"
 #include "master/state/event_builder.h"
+#include "master/state/namespace/rules.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {

@@ -3,7 +3,7 @@
 #include "master/state/epoch.h"
 #include "master/state/event_builder.h"
 #include "master/state/state_update.h"
-#include "master/versions/state/version_ops.h"
+#include "master/state/versions/version_ops.h"
 
 namespace gfs::master {
 

@@ -4,11 +4,11 @@
 #include <map>
 
 #include "bus/files/restored_order.h"
-#include "master/expiry/state/write_order.h"
-#include "master/namespace/rules.h"
-#include "master/namespace/uploads.h"
 #include "master/state/epoch.h"
 #include "master/state/event_builder.h"
+#include "master/state/expiry/write_order.h"
+#include "master/state/namespace/rules.h"
+#include "master/state/namespace/uploads.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {

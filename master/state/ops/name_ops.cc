@@ -4,10 +4,10 @@
 
 #include "bus/files/fetch_names.h"
 #include "bus/messages/client/master.h"
-#include "master/namespace/naming.h"
-#include "master/namespace/removal.h"
-#include "master/namespace/uploads.h"
 #include "master/state/event_builder.h"
+#include "master/state/namespace/naming.h"
+#include "master/state/namespace/removal.h"
+#include "master/state/namespace/uploads.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {

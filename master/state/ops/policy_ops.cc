@@ -2,8 +2,8 @@
 
 #include <set>
 
-#include "master/namespace/rules.h"
 #include "master/state/event_builder.h"
+#include "master/state/namespace/rules.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {

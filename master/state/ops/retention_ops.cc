@@ -1,8 +1,8 @@
 #include "master/state/ops/retention_ops.h"
 
 #include "base/mutant.h"
-#include "master/namespace/rules.h"
 #include "master/state/event_builder.h"
+#include "master/state/namespace/rules.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {

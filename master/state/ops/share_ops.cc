@@ -1,7 +1,7 @@
 #include "master/state/ops/share_ops.h"
 
 #include "base/mutant.h"
-#include "master/namespace/rules.h"
+#include "master/state/namespace/rules.h"
 #include "master/state/state_update.h"
 #include "master/state/tree_chunks.h"
 

@@ -1,7 +1,7 @@
 #include "master/state/ops/snapshot_ops.h"
 
-#include "master/namespace/tree_copy.h"
 #include "master/state/event_builder.h"
+#include "master/state/namespace/tree_copy.h"
 #include "master/state/state_update.h"
 #include "master/state/tree_chunks.h"
 

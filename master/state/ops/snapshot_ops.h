@@ -1,7 +1,7 @@
 // Ops on copies of trees that share chunks, and the end of sharing (op_traits.h).
 #pragma once
 
-#include "master/chunks/chunk.h"
+#include "master/state/chunks/chunk.h"
 #include "master/state/op_traits.h"
 
 namespace gfs::master {

@@ -4,12 +4,12 @@
 #include <set>
 
 #include "bus/files/database_files.h"
-#include "master/deletion/state/areas.h"
-#include "master/namespace/hard_links.h"
-#include "master/namespace/removal.h"
-#include "master/namespace/rules.h"
-#include "master/namespace/uploads.h"
+#include "master/state/deletion/areas.h"
 #include "master/state/event_builder.h"
+#include "master/state/namespace/hard_links.h"
+#include "master/state/namespace/removal.h"
+#include "master/state/namespace/rules.h"
+#include "master/state/namespace/uploads.h"
 #include "master/state/ops/name_ops.h"
 #include "master/state/state_update.h"
 

@@ -1,6 +1,6 @@
 // A master reports each change of a health code once, despite restarts, an unavailable receiver and mutes.
 #include "bus/messages/monitoring.h"
-#include "master/alerts/alert_queue.h"
+#include "master/health/alerts/alert_queue.h"
 #include "master/state/cursors.h"
 #include "tests/master/master_fixture.h"
 

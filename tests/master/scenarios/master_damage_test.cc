@@ -3,9 +3,9 @@
 #include "bus/messages/cluster/masters.h"
 #include "bus/messages/cluster/shadow_master.h"
 #include "bus/messages/monitoring.h"
-#include "master/consensus/mending.h"
-#include "master/events/event_block.h"
-#include "master/recovery/log_repair.h"
+#include "master/log/consensus/mending.h"
+#include "master/log/events/event_block.h"
+#include "master/log/recovery/log_repair.h"
 #include "tests/master/master_group_fixture.h"
 #include "tests/sim/environment/sim_file_fault.h"
 

@@ -1,5 +1,5 @@
 // A group of masters on slow disks and long links, and members that answer but are of no use.
-#include "master/consensus/raft/raft.h"
+#include "master/log/consensus/raft/raft.h"
 #include "tests/master/master_group_fixture.h"
 
 namespace gfs::master {

@@ -2,7 +2,7 @@
 // an old directory therefore acknowledges nothing.
 #include <gmock/gmock.h>
 
-#include "master/servers/probes/lead_check.h"
+#include "master/cluster/servers/probes/lead_check.h"
 #include "tests/master/master_fixture.h"
 
 namespace gfs::master {

@@ -4,7 +4,7 @@
 
 #include "base/encoding/crc32c.h"
 #include "bus/messages/backup.h"
-#include "master/backup/backup_file.h"
+#include "master/files/backup/backup_file.h"
 #include "master/state/epoch.h"
 #include "tests/master/master_fixture.h"
 

@@ -2,9 +2,9 @@
 // were found to hold its newest content.
 #include <gtest/gtest.h>
 
-#include "master/checkpoint/frozen_state.h"
-#include "master/layout/planning/restore_planner.h"
-#include "master/recovery/epoch_adoption.h"
+#include "master/cluster/layout/planning/restore_planner.h"
+#include "master/log/checkpoint/frozen_state.h"
+#include "master/log/recovery/epoch_adoption.h"
 #include "master/state/epoch.h"
 #include "master/state/state.h"
 

@@ -4,11 +4,11 @@
 
 #include <map>
 
-#include "master/checkpoint/frozen_state.h"
-#include "master/namespace/consistency.h"
-#include "master/namespace/rules.h"
-#include "master/namespace/tree_copy.h"
-#include "master/services/answers/snapshot_answers.h"
+#include "master/files/services/answers/snapshot_answers.h"
+#include "master/log/checkpoint/frozen_state.h"
+#include "master/state/namespace/consistency.h"
+#include "master/state/namespace/rules.h"
+#include "master/state/namespace/tree_copy.h"
 #include "master/state/state.h"
 #include "master/state/tree_chunks.h"
 #include "tests/master/random_ops.h"

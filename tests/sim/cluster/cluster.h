@@ -17,7 +17,7 @@
 
 #include "base/runtime/task_group.h"
 #include "chunkserver/chunkserver.h"
-#include "master/alerts/alert_queue.h"
+#include "master/health/alerts/alert_queue.h"
 #include "master/master.h"
 #include "tests/sim/cluster/clocks.h"
 #include "tests/sim/cluster/master_log.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/id.h"
-#include "master/journal/log_reader.h"
+#include "master/log/journal/log_reader.h"
 #include "tests/sim/environment/sim_disk.h"
 
 namespace gfs::sim {

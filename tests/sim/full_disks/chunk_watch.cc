@@ -6,7 +6,7 @@
 #include <ranges>
 
 #include "chunkserver/format/chunk_format.h"
-#include "master/namespace/rules.h"
+#include "master/state/namespace/rules.h"
 #include "tests/sim/full_disks/space_rules.h"
 
 namespace gfs::sim::full_disks {

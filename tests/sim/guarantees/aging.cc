@@ -4,7 +4,7 @@
 #include <ranges>
 
 #include "client_cli/client/directory_consumer.h"
-#include "master/recovery/directory_view.h"
+#include "master/log/recovery/directory_view.h"
 #include "tests/sim/site/inspections.h"
 
 namespace gfs::sim::guarantees {

@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
-#include "master/backup/restore.h"
+#include "master/files/backup/restore.h"
 #include "tests/sim/cluster/hardware.h"
 #include "tests/sim/guarantees/aging.h"
 #include "tests/sim/guarantees/expiry.h"

@@ -7,7 +7,7 @@
 #include "bus/messages/backup.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/operations/machine_removal.h"
-#include "master/backup/backup_file.h"
+#include "master/files/backup/backup_file.h"
 #include "tests/sim/cluster/hardware.h"
 
 namespace gfs::sim {

@@ -8,8 +8,8 @@
 #include "client_cli/cli/output/progress.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/transfer/local/local_files.h"
-#include "master/backup/backup_file.h"
-#include "master/backup/restore.h"
+#include "master/files/backup/backup_file.h"
+#include "master/files/backup/restore.h"
 
 namespace gfs::cli {
 

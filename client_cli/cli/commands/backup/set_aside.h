@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client_cli/cli/session/session.h"
-#include "master/backup/restore.h"
+#include "master/files/backup/restore.h"
 
 namespace gfs::cli {
 

@@ -13,7 +13,7 @@
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/subscriber.h"
 #include "client_cli/transfer/paths.h"
-#include "master/events/event_patterns.h"
+#include "master/files/events/event_patterns.h"
 
 namespace gfs::cli {
 

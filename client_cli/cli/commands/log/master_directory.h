@@ -1,8 +1,8 @@
 // Reads and repairs a master's directory on this machine, without a running master.
 #pragma once
 
-#include "master/recovery/directory_view.h"
-#include "master/recovery/log_repair.h"
+#include "master/log/recovery/directory_view.h"
+#include "master/log/recovery/log_repair.h"
 
 namespace gfs::cli {
 

@@ -1,5 +1,5 @@
 // restore: makes a machine with the Debian package or the tarball the master, from a backup.
-#include "master/backup/restore.h"
+#include "master/files/backup/restore.h"
 
 #include <unistd.h>
 

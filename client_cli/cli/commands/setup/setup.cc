@@ -15,7 +15,7 @@
 #include "client_cli/cli/commands/setup/service_keys.h"
 #include "client_cli/cli/commands/setup/services.h"
 #include "client_cli/cli/session/exit_code.h"
-#include "master/backup/continuous/local_backup_disk.h"
+#include "master/files/backup/continuous/local_backup_disk.h"
 
 namespace gfs::cli {
 

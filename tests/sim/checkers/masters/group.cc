@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/mutant.h"
-#include "master/recovery/directory_view.h"
+#include "master/log/recovery/directory_view.h"
 #include "master/state/op.h"
 #include "tests/sim/environment/sim_executor.h"
 
