@@ -166,7 +166,7 @@ enum class ReadFrom : std::uint8_t {
 // that does not ask costs nothing.
 //
 // With `live`, the reply also has live events, after the logged ones. They can be merged or lost, except for the last
-// size of a file. An older master ignores the field, and its reply has no `live`.
+// size of a file.
 //   events_lapsed: the events after that position are not kept any more (the message names the oldest one); events are
 //   never left out silently
 //   not_found: no such cursor
@@ -184,8 +184,7 @@ struct ReadEvents {
     std::uint32_t unpacked = 0;      // the payload is an LZ4 block with this size unpacked; 0: it is not packed
     Bytes payload;                   // an EventList; empty if there are none
     std::string live = {};           // for the next request
-    std::uint32_t late_servers = 0;  // with `live`: chunkservers that are too old to report appends before the log does
-    std::size_t unused_fields() const { return live.empty() ? 2 : 0; }
+    std::uint32_t late_servers = 0;  // always 0
     GFS_FIELDS(next, oldest, last, count, unpacked, live, late_servers);
   };
   ReadFrom from = ReadFrom::position;
@@ -196,7 +195,6 @@ struct ReadEvents {
   std::uint32_t wait_ms = 5000;   // for the first event; at most 30 s. 0: no wait
   bool lz4 = false;               // the answer may be packed, which is done if many subscribers want the same
   std::string live = {};          // kLiveFromNow, or `live` of the previous reply. Empty: only logged events
-  std::size_t unused_fields() const { return live.empty() ? 1 : 0; }
   GFS_FIELDS(from, after, name, filter, bytes, wait_ms, lz4, live);
 };
 
@@ -233,7 +231,7 @@ struct SetCursor {
   std::string note = {};    // the consumer's status, at most 1024 bytes; the master does not interpret it
   bool allow = false;       // an operator confirms the work that the consumer is holding back
   std::uint64_t epoch = 0;  // as in SetSize, for the consumer's results
-  std::string path = {};    // the path that the consumer watches, "/" for all events. Ignored below log level 7
+  std::string path = {};    // the path that the consumer watches, "/" for all events
   GFS_FIELDS(name, from, at, advance, due_ms, caught_up, has_note, note, allow, epoch, path);
 };
 
@@ -287,7 +285,6 @@ struct ListCursors {
   };
   std::uint32_t reserved = 0;
   bool with_lags = false;  // sets `waiting` and the fields after it, for which the master searches its events
-  std::size_t unused_fields() const { return with_lags ? 0 : 1; }
   GFS_FIELDS(reserved, with_lags);
 };
 

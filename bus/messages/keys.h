@@ -48,7 +48,7 @@ struct InviteKey {
   struct Reply {
     ClusterId cluster;
     std::vector<MasterKey> masters;
-    std::string path = {};  // echoes the request, to detect an older master that would ignore the limit
+    std::string path = {};  // the directory to which the key is limited, as in the request
     GFS_FIELDS(cluster, masters, path);
   };
   PublicKey key;
@@ -124,7 +124,7 @@ struct WatchKeys {
     std::vector<KeyInfo> keys;  // none if `revision` is the one that the sender knows
     // The cluster is migrating to keys: the regular ports need no key, and the side ports (+ 5) accept keys.
     bool open = false;
-    std::uint64_t version = 0;  // orders the lists (bus/security/endorsement.h); 0: the master runs 0.1.0
+    std::uint64_t version = 0;  // orders the lists (bus/security/endorsement.h)
     GFS_FIELDS(revision, keys, open, version);
   };
   std::uint64_t revision = 0;  // the revision that the sender has; 0: none

@@ -96,8 +96,7 @@ struct Diagnose : Done {
     std::string advice;   // what to do about the cause; may be empty
     std::vector<Finding> findings;
     std::string page;                             // the URL of the leader's web page; empty: it serves none
-    std::vector<std::string> older_clients = {};  // mounts and gateways with an older version than the leader
-    std::size_t unused_fields() const { return older_clients.empty() ? 1 : 0; }
+    std::vector<std::string> older_clients = {};  // programs with an older version than the leader
     GFS_FIELDS(summary, advice, findings, page, older_clients);
   };
 };
@@ -111,10 +110,8 @@ struct MuteAlert {
   using Reply = Done;
   std::string code;
   std::uint64_t for_ms = 0;  // 0 unmutes
-  // Confirms the events that the code reports, or retires its dead services, instead of muting it. An older master
-  // ignores this field, and confirms its events if `for_ms` is not 0.
+  // Confirms the events that the code reports, or retires its dead services, instead of muting it.
   bool acknowledge = false;
-  std::size_t unused_fields() const { return acknowledge ? 0 : 1; }
   GFS_FIELDS(code, for_ms, acknowledge);
 };
 

@@ -100,7 +100,7 @@ struct Attributes {
   std::int64_t uid = kKeep, gid = kKeep;
   std::int64_t mtime_ms = kKeepTime;
   std::uint32_t mtime_ns = 0;  // after that millisecond, below 1,000,000
-  // A mirror gives a copy the FileInfo::written_ms of its source. 0: unchanged. It is ignored below log level 8.
+  // A mirror gives a copy the FileInfo::written_ms of its source. 0: unchanged.
   std::int64_t written_ms = 0;
   std::size_t unused_fields() const { return written_ms == 0 ? 1 : 0; }
   bool operator==(const Attributes&) const = default;
@@ -126,7 +126,7 @@ struct FileInfo {
   SpecialFile special = SpecialFile::none;
   bool incomplete = false;  // a writer has changed the file, and has not closed it
   bool xattrs = false;      // it has extended attributes
-  // The last write of the content, by which a size limit orders files. Negative: before log level 7; 0: unknown.
+  // The last write of the content, by which a size limit orders files. Negative: it predates write times; 0: unknown.
   std::int64_t written_ms = 0;
   bool size_limited = false;  // such a limit applies to the file
   bool watched = false;       // a consumer group must know of every writer, from its open to its close (ClaimFile)

@@ -21,7 +21,7 @@ struct PushFragment {
   std::uint32_t part = 0;    // for an append over 1 MiB: the number of the piece; all but the last have 1 MiB
   std::vector<std::uint32_t> crcs;
   std::vector<std::string> chain;  // data addresses of the members after the receiver
-  std::vector<ServerId> servers;   // the same members; empty: an older sender does not name them
+  std::vector<ServerId> servers;   // the same members; empty: the sender does not name them
   Bytes payload;
   GFS_FIELDS(id, handle, offset, part, crcs, chain, servers);
 };
@@ -44,7 +44,7 @@ struct ReservePush {
   GFS_FIELDS(handle, version, size);
 };
 
-// What a writer needs for flow control. Older servers leave all of it 0.
+// What a writer needs for flow control.
 struct WriteLoad {
   std::uint64_t disk_us = 0;        // how long the mutation waited for the slowest member's disk
   std::uint32_t writers = 0;        // that have pushed bytes to the primary's server recently
@@ -88,9 +88,7 @@ struct WriteChunk {
   // complete, and would drop its ETag.
   bool unnamed = false;
   // No bytes follow: the part of the range that the chunk has becomes a hole. The range may be as large as the chunk.
-  // Needs log level 9.
   bool punch = false;
-  std::size_t unused_fields() const { return punch ? 0 : 1; }
   GFS_FIELDS(handle, version, offset, size, digest, floor, more, sync, crcs, unnamed, punch);
 };
 
@@ -109,8 +107,7 @@ struct WriteChunk {
 //   invalid_argument: this id had other content before
 //   not_primary, stale_version, lease_lost, replica_failed: as for WriteChunk
 //
-// A conditional append gives `size` and `at` instead of `sizes`, so that an older server rejects it rather than ignores
-// the condition.
+// A conditional append gives `size` and `at` instead of `sizes`.
 //   conflict: the file does not end at `at`; the message has the real end
 struct AppendChunk {
   static constexpr std::string_view kind = "chunk.append";
@@ -238,7 +235,6 @@ struct ChunkLength {
     bool overwritten = false;  // without `wait_ms`: this server has yet to report an overwrite (ReportWritten)
     // With `holes`: the first block and the end of each hole, in order. The chunk's last block is never in one.
     std::vector<std::uint32_t> holes = {};
-    std::size_t unused_fields() const { return !holes.empty() ? 0 : overwritten ? 1 : 2; }
     GFS_FIELDS(length, version, sealed, in_doubt, overwritten, holes);
   };
   ChunkHandle handle;
@@ -248,7 +244,6 @@ struct ChunkLength {
   std::uint32_t wait_ms = 0;  // at most 30 s
   std::int64_t synced = -1;   // as in ReadChunk
   bool holes = false;         // only without `wait_ms`
-  std::size_t unused_fields() const { return holes ? 0 : 1; }
   GFS_FIELDS(handle, version, stale_ok, known, wait_ms, synced, holes);
 };
 

@@ -49,14 +49,13 @@ struct TakeRecords {
     std::uint64_t over_ms = 0;     // time until the next lease of another member ends; 0: there is none
     std::uint64_t generation = 0;  // changes when the file was truncated, or the group was removed and created again
     // If the range is taken: how many times somebody may have begun to process it. A new range counts as begun.
-    std::int64_t tries = -1;       // -1: this master does not count, and ignores `settled`
+    std::int64_t tries = -1;
     std::int64_t since_ms = 0;     // if the range is taken: the append clock before its first attempt; 0: unknown
     std::uint64_t loss_stamp = 0;  // as in ChunkLayout
     std::uint64_t synced = 0;      // records up to this offset can be taken without a sync
     bool standby = false;  // with `watch`: another member waits for the file to grow, so use WaitForTurn instead
     std::uint64_t repeats_to = 0;       // records before this offset may have had attempts that a restore has lost, ...
     std::int64_t repeats_since_ms = 0;  // ... which began after this time
-    std::size_t unused_fields() const { return repeats_to == 0 ? 2 : 0; }
     GFS_FIELDS(taken, frontier, again, over_ms, generation, tries, since_ms, loss_stamp, synced, standby, repeats_to,
                repeats_since_ms);
   };
@@ -68,7 +67,7 @@ struct TakeRecords {
   std::uint32_t lease_ms = 30'000;  // from 100 ms to an hour
   std::uint64_t generation = 0;     // from the answer that gave the range; not needed to renew a lease
   // Parts of this member's ranges, ascending, at most 1024. What is left of a range stays the member's. A group has room
-  // for 17,408 pieces of ranges (2048 below log level 7): a part that would need more stays as it is until its lease ends.
+  // for 17,408 pieces of ranges: a part that would need more stays as it is until its lease ends.
   std::vector<SettledRecords> settled;
   std::uint32_t tries = 0;  // the new number for `range`; 0: as it is
   // From a reply that came before the records were read. A new range is not taken if the stamp has risen since.
@@ -100,7 +99,7 @@ struct GroupRules {
 // A member numbers the jobs that it gets. The reply lists those from `first` on, and no more are taken while it has any
 // of them. A request can therefore be repeated, and needs no request id.
 //   not_found: the directory was removed · invalid_argument: the group has another pattern
-//   too_large: too many groups · unknown_kind: the log level is below 7
+//   too_large: too many groups
 struct TakeFiles {
   static constexpr std::string_view kind = "group.take_files";
   static constexpr Roles senders = kWriters;
@@ -124,7 +123,6 @@ struct TakeFiles {
     bool more = false;           // another job can be taken now
     bool has_rules = false;      // the group has all of the request's `rules`, and not only its `match`
     std::uint64_t appended = 0;  // as in ListGroups
-    std::size_t unused_fields() const { return has_rules || appended > 0 ? 0 : 2; }
     GFS_FIELDS(jobs, more, has_rules, appended);
   };
   InodeId inode;
@@ -141,13 +139,12 @@ struct TakeFiles {
   bool has_rules = false;
   GroupRules rules = {};
   bool remove = false;  // a file that is done is removed, once no other group needs it
-  std::size_t unused_fields() const { return has_rules ? 0 : 3; }
   GFS_FIELDS(inode, group, member, match, from_now, lease_ms, settled, first, count, epoch, has_rules, rules, remove);
 };
 
 // Makes the files of a group's dead letters jobs again. The master knows those that were marked, and needs `paths` only
 // for members that did not mark theirs.
-//   not_found: there is no such group · unknown_kind: the log level is below 8
+//   not_found: there is no such group
 struct RetryFiles {
   static constexpr std::string_view kind = "group.retry";
   static constexpr Roles senders = kWriters;

@@ -27,7 +27,7 @@ struct TruncateInode {
   std::uint64_t size = 0;
   bool nameless = false;  // the file may be in the trash, or have a path that is too long for a request
   LockHolder holder = {};
-  InodeId copy = {};  // 0, or a file that must still share the chunks from `size` on. An older master ignores it.
+  InodeId copy = {};  // 0, or a file that must still share the chunks from `size` on.
   GFS_FIELDS(inode, size, nameless, holder, copy);
 };
 
@@ -35,7 +35,7 @@ struct TruncateInode {
 // at one or with the source.
 //   conflict: the caller must copy the bytes instead. The source takes appends, is packed or is being written, or the target
 //     takes appends, is packed, or has a chunk at or after `offset`
-//   quota_exceeded · unknown_kind: the log level is below 9
+//   quota_exceeded
 struct ShareChunks {
   static constexpr std::string_view kind = "master.share_chunks";
   static constexpr Roles senders = kWriters;
@@ -55,7 +55,7 @@ struct ShareChunks {
 
 // Announces a writer before its bytes reach the chunkservers (docs/design/versions.md). A claim is not a lock, and lapses
 // after kLastsMs unless it is repeated.
-//   not_found: the file is gone, or is being opened and has no name · unknown_kind: the log level is below 8
+//   not_found: the file is gone, or is being opened and has no name
 struct ClaimFile {
   static constexpr std::string_view kind = "master.claim_file";
   static constexpr Roles senders = kWriters;

@@ -20,13 +20,13 @@ struct Hello {
     ClusterId cluster;
     std::string program;  // "gfs-master 0.1.0"
     std::uint64_t chunk_size = 0;
-    ServerId server = {};                   // that answers; nil: it is a master, or an older chunkserver
+    ServerId server = {};                   // that answers; nil: it is a master
     std::string host = {};                  // of a master: where other machines reach its machine, as far as it knows
     std::vector<std::string> masters = {};  // addresses of a group's masters, the leader first; none: it is alone
     std::uint64_t term = 0;                 // of that leader; 0: none is known now
-    std::uint32_t oldest = 1, newest = 1;   // versions of the protocol that it speaks
-    std::uint32_t level = 0;                // of a master: the highest level of logs that it reads; 0: it is older
-    std::uint64_t epoch = 0;                // of a master's log; 0: it is older
+    std::uint32_t oldest = 1, newest = 2;   // protocol numbers: of third-party clients, and of gfs's own programs
+    std::uint32_t level = 0;                // of a master: the highest level of logs that it reads
+    std::uint64_t epoch = 0;                // of a master's log
     GFS_FIELDS(cluster, program, chunk_size, server, host, masters, term, oldest, newest, level, epoch);
   };
   std::string program;
@@ -173,7 +173,6 @@ struct Rename {
   // The file is an intermediate version. It stays incomplete, and an incomplete file that it replaces skips the trash.
   bool incomplete = false;
   std::uint64_t epoch = 0;  // of the log in which the source was written; stale_version if that is over. 0: any
-  std::size_t unused_fields() const { return epoch == 0 ? 1 : 0; }
   GFS_FIELDS(source, target, replace, incomplete, epoch);
 };
 
@@ -335,12 +334,11 @@ struct SetSize {
   using Reply = Done;
   InodeId inode;
   std::uint64_t size = 0;
-  bool has_from = false;     // `from` is given: older clients leave it out
+  bool has_from = false;     // `from` is given
   std::uint64_t from = 0;    // the first byte written at a position since the last report; kNowhere: only appends
   bool complete = false;     // the writer has closed the file
   std::uint64_t epoch = 0;   // of the log in which the writer found its chunks; stale_version if that is over. 0: any
   std::uint64_t writer = 0;  // with `complete`: this claim ends (ClaimFile)
-  std::size_t unused_fields() const { return writer == 0 ? 1 : 0; }
   GFS_FIELDS(inode, size, has_from, from, complete, epoch, writer);
 };
 
@@ -371,7 +369,7 @@ struct ServerInfo {
   std::uint64_t chunks = 0;
   std::int64_t last_seen_ms = -1;  // this long ago; -1: not since the master started
   std::vector<DiskInfo> disks;     // as of its last heartbeat
-  std::string name = {};           // for people, of one server only; empty: an older master or server
+  std::string name = {};           // for people, of one server only
   std::string version = {};        // of its program, "0.1.0"; empty: not known
   GFS_FIELDS(server, address, rack, state, used, free, chunks, last_seen_ms, disks, name, version);
 };
@@ -404,7 +402,7 @@ struct ClusterStatus {
   // The space that is free after purging, and what repair needs of it. Only `free` is in bytes of files; the other
   // figures count each replica.
   struct Room {
-    bool known = false;                 // false: a shadow or an older master has answered
+    bool known = false;                 // false: a shadow has answered
     std::uint64_t free = 0;             // for files with the default number of replicas
     std::uint64_t missing = 0;          // for repair and drains to finish
     std::string largest = {};           // the name of the server with the most data; empty: none has any
@@ -440,7 +438,7 @@ struct ClusterStatus {
     std::string fullest;                           // the address of the fullest server; empty: none is up
     std::uint32_t fullest_percent = 0;             // how full it is
     std::uint32_t masters = 1, masters_spare = 0;  // in the group; that may fail now before the cluster stops
-    bool may_go_back = false;                      // to the program before the last update, until FinishUpgrade
+    bool may_go_back = false;                      // always false: a leader raises the log level before it serves
     Space space = {};
     Room room = {};
     GFS_FIELDS(cluster, health, codes, address, term, index, up, suspect, lost, files, directories, chunks_total,

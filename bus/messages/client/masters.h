@@ -19,7 +19,7 @@ struct ListMasters : Done {
     std::uint64_t index = 0;    // its log matches the leader's up to this index
     std::uint64_t lag = 0;      // entries that it lacks
     std::int64_t heard_ms = 0;  // the time since its last reply to the leader; negative: it has not replied yet
-    std::string machine = {};   // the name of its machine; empty if the leader is older than 0.3.0
+    std::string machine = {};   // the name of its machine
     GFS_FIELDS(id, address, role, index, lag, heard_ms, machine);
   };
   struct Reply {

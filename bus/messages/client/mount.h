@@ -19,7 +19,7 @@ struct InodeRecord {
   FileType type = FileType::file;
   SpecialFile special = SpecialFile::none;
   Attributes attributes;            // the mode and owner are kKeep if they were never set
-  std::int64_t ctime_ns = 0;        // rises with every change; 0: it has not changed since log level 6
+  std::int64_t ctime_ns = 0;        // rises with every change; 0: none was ever recorded
   std::int64_t atime_ns = kNoTime;  // only as set by a user
   std::uint64_t size = 0;           // without gaps; of a directory: its entries
   std::uint32_t links = 0;          // names outside the trash; of a directory: 2 + subdirectories, or 1 for "many"
@@ -34,7 +34,7 @@ struct InodeRecord {
   std::uint64_t holes = 0;  // the part of `size` that lies in chunks which were never written
   // The bytes by which a file can probably grow, within its quotas and the free space. Listings leave it at the default.
   std::uint64_t room = UINT64_MAX;
-  bool takes_claims = false;  // the log level has MountStep::Kind::claim
+  bool takes_claims = false;  // always set, for other clients: MountStep::Kind::claim is accepted
   bool watched = false;       // as in FileInfo
   // As in WriteState, if a mount with a SubtreeLease may open the file for reading without a request. Otherwise -1.
   std::int64_t revision = -1;
@@ -77,7 +77,7 @@ struct ExtendedAttribute {
 
 // Together with its inode, its size and the log epoch, this identifies a version of a file (docs/design/versions.md).
 struct WriteState {
-  bool known = false;          // false below log level 8
+  bool known = false;          // false: the request did not ask for it
   std::uint32_t revision = 0;  // changes when existing bytes do; 0: the file has only grown
   bool being_written = false;
   std::int64_t open_ms = 0, quiet_ms = 0;  // if so: the times since that began, and since the last change
@@ -124,11 +124,10 @@ struct MountLook {
     std::vector<ChunkLayout> layout;  // kLayout: the first chunks, never older than `record`; may be empty
     Space space;                      // kSpace: for new files in this directory
     std::int64_t wall_ms = 0;         // the master's wall clock
-    bool writable = false;            // the key and the log level allow a session
+    bool writable = false;            // the key allows a session
     WriteState writes = {};           // kWriteState
-    bool takes_punches = false;       // kGaps: the log level and all chunkservers have WriteChunk::punch
+    bool takes_punches = false;       // always set with kGaps, for other clients: WriteChunk::punch is accepted
     SubtreeLease lease = {};
-    std::size_t unused_fields() const { return !lease.subtrees.empty() ? 0 : takes_punches ? 1 : writes.known ? 2 : 3; }
     GFS_FIELDS(stamp, record, moved, path, target, xattrs, gaps, begin, expired_gaps, layout, space, wall_ms, writable,
                writes, takes_punches, lease);
   };
@@ -141,7 +140,6 @@ struct MountLook {
   std::vector<InodeId> open = {};    // files that the mount has open; they do not expire for kOpenMs
   std::uint64_t reader = 0;          // random
   SubtreeLease::Request lease = {};
-  std::size_t unused_fields() const { return lease.mount != 0 ? 0 : reader != 0 ? 1 : 2; }
   GFS_FIELDS(inode, name, path, names, wants, known_ctime_ns, open, reader, lease);
 };
 
@@ -162,7 +160,6 @@ struct MountList {
     std::vector<Entry> entries;
     bool more = false;
     SubtreeLease lease = {};
-    std::size_t unused_fields() const { return lease.subtrees.empty() ? 1 : 0; }
     GFS_FIELDS(stamp, record, moved, entries, more, lease);
   };
   InodeId directory;
@@ -170,12 +167,11 @@ struct MountList {
   std::uint32_t limit = 1000;         // at most 1000
   std::vector<DirectoryEntry> names;  // as in MountLook
   SubtreeLease::Request lease = {};
-  std::size_t unused_fields() const { return lease.mount == 0 ? 1 : 0; }
   GFS_FIELDS(directory, after, limit, names, lease);
 };
 
 // Begins a session. A repeat does nothing. Only the same key can use the session.
-//   unknown_kind: the upgrade is not finalized · too_large: there are too many sessions
+//   too_large: there are too many sessions
 struct MountOpen {
   static constexpr std::string_view kind = "mount.open";
   static constexpr Roles senders = kWriters;
@@ -248,13 +244,13 @@ struct MountStep {
   static constexpr std::uint32_t kWritten = 128;
   static constexpr std::uint32_t kComplete = 256;  // set, store: the writer has closed the file
   // link, rename: whether the file is still being written, which decides about its file.complete event. Without either
-  // flag, and below log level 7, only a rename with kNoReplace has no such event.
+  // flag, only a rename with kNoReplace has no such event.
   // set, store with kUnfinished: the file is no job until a step with kComplete follows.
   static constexpr std::uint32_t kUnfinished = 512, kFinished = 1024;
   static constexpr std::uint32_t kExtends = 2048;             // store: the old content is the start of the new one
   static constexpr std::uint64_t kAppended = UINT64_MAX - 1;  // as the offset of kWritten: no old byte has changed
   // As the offset of kComplete alone: if another client has begun to write since this mount's last step with
-  // kUnfinished, that client's close completes the file instead. Ignored below log level 9.
+  // kUnfinished, that client's close completes the file instead.
   static constexpr std::uint64_t kIfLastWriter = UINT64_MAX - 2;
   static constexpr std::uint32_t kLinksMax = 1000;
   static constexpr std::size_t kLocksMax = 1024;
@@ -306,7 +302,6 @@ struct MountApply {
     std::vector<StepResult> results;
     std::vector<InodeRecord> records;  // of the inodes and directories of all steps and results, if they still exist
     SubtreeLease lease = {};
-    std::size_t unused_fields() const { return lease.subtrees.empty() ? 1 : 0; }
     GFS_FIELDS(stamp, results, records, lease);
   };
   std::uint64_t mount = 0, term = 0;  // the first term is 1
@@ -316,7 +311,6 @@ struct MountApply {
   // a restore may have lost them, so the step's flags are ignored. The mount sees that from the stamp.
   std::vector<std::uint64_t> epochs = {};
   SubtreeLease::Request lease = {};  // for the directory of the last step
-  std::size_t unused_fields() const { return lease.mount == 0 ? 1 : 0; }
   GFS_FIELDS(mount, term, number, steps, epochs, lease);
 };
 
@@ -345,8 +339,7 @@ struct MountWait {
   std::vector<InodeId> returning;  // recalled tokens that the mount is working on; they do not end the wait
   MountCounters counters;
   std::uint32_t wait_ms = 0;  // at most 30 s; a session with locks needs shorter waits to keep its lease
-  std::string version = {};   // of the mount, from 0.7.0 on
-  std::size_t unused_fields() const { return version.empty() ? 1 : 0; }
+  std::string version = {};   // of the mount's program
   GFS_FIELDS(mount, term, returning, counters, wait_ms, version);
 };
 
@@ -370,9 +363,6 @@ struct MountAwaitLock {
   GFS_FIELDS(mount, inode, lock, blocking, wait_ms);
 };
 
-// Stands for the version of a mount or a gateway that does not report it.
-inline constexpr std::string_view kUnreportedVersion = "<0.7.0";
-
 // Asks for the sessions, by id.
 struct ListMounts {
   static constexpr std::string_view kind = "mount.sessions";
@@ -383,8 +373,7 @@ struct ListMounts {
     std::int64_t silent_ms = 0;  // since its last request, or since this master began to lead
     std::uint64_t locked_files = 0;
     MountCounters counters;
-    std::string version = {};  // kUnreportedVersion for an older mount; empty: it has not polled this leader yet
-    std::size_t unused_fields() const { return version.empty() ? 1 : 0; }
+    std::string version = {};  // empty: it has not reported one to this leader
     GFS_FIELDS(mount, host, mountpoint, path, key, silent_ms, locked_files, counters, version);
   };
   struct Reply {

@@ -1,7 +1,6 @@
 // Client -> master: files as the objects of a bucket. docs/design/s3.md explains how a gateway uses these requests.
 //
-// `top` is a directory that must exist, usually a bucket. Symbolic links are never followed. The changes fail with
-// unknown_kind until the upgrade is finalized.
+// `top` is a directory that must exist, usually a bucket. Symbolic links are never followed.
 #pragma once
 
 #include "bus/messages/types.h"
@@ -60,8 +59,7 @@ struct CommitFile {
   std::uint64_t offset = 0, size = 0;
   std::string source;
   FileVersion source_version;
-  std::string tags;  // becomes kTagsXattr; needs log level 8, and an older master ignores it
-  std::size_t unused_fields() const { return tags.empty() ? 1 : 0; }
+  std::string tags;  // becomes kTagsXattr
   GFS_FIELDS(top, key, description, replace, expect, content, inode, offset, size, source, source_version, tags);
 };
 
@@ -106,8 +104,7 @@ struct ListObjects {
   struct Reply {
     std::vector<Entry> entries;
     std::string next;         // `from` for the next page; empty at the end
-    bool descending = false;  // as requested. A master before 0.7.0 ignores that request
-    std::size_t unused_fields() const { return descending ? 0 : 1; }
+    bool descending = false;  // as requested
     GFS_FIELDS(entries, next, descending);
   };
   std::string top, prefix;
@@ -116,7 +113,6 @@ struct ListObjects {
   std::uint32_t limit = kPageMax;
   // Only with `shallow` and without a prefix: lists the names before `from` in reverse order, or all if that is empty.
   bool descending = false;
-  std::size_t unused_fields() const { return descending ? 0 : 1; }
   GFS_FIELDS(top, prefix, from, shallow, limit, descending);
 };
 
@@ -131,10 +127,9 @@ struct ReportGateway {
   std::string root;
   std::uint64_t requests = 0, client_errors = 0, server_errors = 0;
   std::uint64_t bytes_received = 0, bytes_sent = 0;
-  std::string version = {};  // from 0.7.0 on. Such a gateway sets `stopping` in its last report
-  bool stopping = false;
-  std::string page = {};  // the URL of its page for files
-  std::size_t unused_fields() const { return !page.empty() ? 0 : version.empty() ? 3 : 1; }
+  std::string version = {};  // of the gateway's program
+  bool stopping = false;     // this is its last report
+  std::string page = {};     // the URL of its page for files
   GFS_FIELDS(address, root, requests, client_errors, server_errors, bytes_received, bytes_sent, version, stopping,
              page);
 };

@@ -15,7 +15,6 @@ namespace gfs::bus {
 // Returns the open pack for a file at `path`, and opens one if necessary. Clients share it, except that a key that is
 // limited to a directory has packs of its own. Its ticket allows adding bytes, but neither reading nor overwriting.
 //   refused: there is no pack now; store the file in a chunk of its own
-//   unknown_kind: the master is too old, or the upgrade is not finalized
 struct OpenPack {
   static constexpr std::uint64_t kFullAt = 16 << 20;  // bytes; the master then offers another pack
   static constexpr std::string_view kind = "master.open_pack";

@@ -98,7 +98,6 @@ struct GetPolicy {
     std::uint64_t expire_bytes = 0;
     std::string expire_from = {};
     std::int64_t expect_ms = 0, silent_ms = 0;  // as in SetExpected, and the time since the last logged write
-    std::size_t unused_fields() const { return expect_ms == 0 ? 2 : 0; }
     GFS_FIELDS(type, own, effective, files, directories, bytes, keep_ms, keep_bytes, keep_from, begin, expire_ms,
                expire_bytes, expire_from, expect_ms, silent_ms);
   };

@@ -41,8 +41,8 @@ struct ForgetServer {
   GFS_FIELDS(server, give_up);
 };
 
-// Ends the time after an update in which the program before could still take the master's directory. From then on the
-// master uses all that it can write. conflict: older programs still run (the error names their versions). Idempotent.
+// Checks that every node runs the leader's version. It changes nothing.
+//   conflict: some nodes run another version; the error names them
 struct FinishUpgrade {
   static constexpr std::string_view kind = "master.finish_upgrade";
   static constexpr Roles senders = kWriters;

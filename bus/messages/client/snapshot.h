@@ -13,7 +13,6 @@ namespace gfs::bus {
 //   already_exists
 //   invalid_argument: into itself, or an invalid name
 //   quota_exceeded
-//   too_large: before log level 6, more names and chunks than one log entry can copy
 //   unavailable: the primary of a chunk does not answer; nothing was done
 struct CreateSnapshot {
   static constexpr std::string_view kind = "master.create_snapshot";
@@ -32,8 +31,7 @@ struct CreateSnapshot {
   std::string target;  // a path; without a leading slash: the name of a read-only snapshot
   // If it is not 0, the master replies `pending` after this time, provided that the work has made progress.
   std::uint32_t wait_ms = 0;
-  // If this is not empty, the copy of a directory needs only its regular files with these names. Before log level 7, it
-  // gets everything.
+  // If this is not empty, the copy of a directory needs only its regular files with these names.
   std::vector<std::string> only = {};
   static constexpr std::size_t kOnlyMax = 16;
   GFS_FIELDS(source, target, wait_ms, only);
@@ -93,7 +91,7 @@ struct SetSnapshotSchedule {
 
 // Locks or unlocks a snapshot, or a schedule and its snapshots. With neither `name` nor `path`, it only checks that the
 // sender could do so.
-//   not_found · unknown_kind: the log level is below 8
+//   not_found
 struct LockSnapshots {
   static constexpr std::string_view kind = "master.lock_snapshots";
   static constexpr Roles senders = kWriters;

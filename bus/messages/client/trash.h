@@ -47,9 +47,8 @@ struct RestoreTrash {
   std::string path;
   bool parents = false;
   bool puts_back = false;  // cancels a recent removal: no limit applies, and it does not count as an undelete
-  // These go to the trash in the same step: `path` and its journals. Before log level 9, this field is ignored.
+  // These go to the trash in the same step: `path` and its journals.
   std::vector<std::string> displaces = {};
-  std::size_t unused_fields() const { return displaces.empty() ? 1 : 0; }
   GFS_FIELDS(item, path, parents, puts_back, displaces);
 };
 

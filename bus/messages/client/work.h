@@ -10,7 +10,7 @@ inline constexpr std::int64_t kWorkPeriodMaxMs = 366LL * 24 * 3600 * 1000;
 inline constexpr std::int64_t kKeepDue = -1;
 
 // Raises GFS_SOURCE_SILENT whenever nothing below the directory has been written for this long.
-//   not_a_directory · too_large: too many directories have this policy · unknown_kind: the log level is below 9
+//   not_a_directory · too_large: too many directories have this policy
 struct SetExpected {
   static constexpr std::string_view kind = "master.set_expected";
   static constexpr Roles senders = kWriters;
@@ -23,7 +23,6 @@ struct SetExpected {
 
 // A member of a consumer group sends this regularly, and thereby promises to announce its end (WaitForTurn::leaving).
 // It has no effect if the group does not exist.
-//   unknown_kind: the log level is below 9
 struct ReportWorker {
   static constexpr std::string_view kind = "group.report";
   static constexpr Roles senders = kWriters;
@@ -46,7 +45,7 @@ struct ReportWatcher {
   // `stopped` ends `failing`, unless the cursor has a due time.
   enum class Deliveries : std::uint8_t { unknown, working, failing, stopped };
   struct Reply {
-    bool recorded = false;  // false: the log level is below 9
+    bool recorded = false;  // always set
     GFS_FIELDS(recorded);
   };
   std::string name;

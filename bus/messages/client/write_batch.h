@@ -17,7 +17,6 @@ struct BatchedWrite {
 
 // Means the same as one WriteChunk with a payload for each write. So a batch is not atomic: each write has its own serial
 // and outcome, and may be repeated alone or in another batch.
-//   unknown_kind: the server is older; send the writes separately
 struct WriteBatch {
   static constexpr std::size_t kWritesMax = 64;
   static constexpr std::string_view kind = "chunk.write_batch";
