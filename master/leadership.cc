@@ -11,7 +11,7 @@
 #include "master/files/backup/epoch_confirmation.h"
 #include "master/files/mounts/older_clients.h"
 #include "master/health/report/live_health.h"
-#include "master/history_copier.h"
+#include "master/health/web/history_copier.h"
 #include "master/log/consensus/machine_name.h"
 
 namespace gfs::master {

@@ -8,10 +8,10 @@
 #include "bus/host_address.h"
 #include "bus/monitoring/status_json.h"
 #include "master/cluster/masters/follower_service.h"
-#include "master/failed_start.h"
-#include "master/history_copier.h"
+#include "master/health/web/history_copier.h"
 #include "master/leadership.h"
 #include "master/log/consensus/machine_name.h"
+#include "master/log/failed_start.h"
 #include "master/replica.h"
 #include "master/replica_metrics.h"
 

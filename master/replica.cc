@@ -9,7 +9,7 @@
 #include "master/cluster/masters/lost_group_check.h"
 #include "master/cluster/servers/probes/takeover_check.h"
 #include "master/files/backup/restore.h"
-#include "master/history_copier.h"
+#include "master/health/web/history_copier.h"
 #include "master/log/consensus/mending.h"
 #include "master/log/consensus/recovery_error.h"
 #include "master/log/consensus/superseded_file.h"

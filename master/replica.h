@@ -13,10 +13,10 @@
 #include "master/cluster/masters/follower_service.h"
 #include "master/cluster/servers/directory_faults.h"
 #include "master/cluster/servers/server_table.h"
-#include "master/directory_scrubber.h"
 #include "master/files/backup/continuous/continuous_backup.h"
 #include "master/files/services/log_service.h"
 #include "master/files/shadow/shipping_service.h"
+#include "master/files/shadow/survivor.h"
 #include "master/health/web/page_history.h"
 #include "master/log/checkpoint/checkpointer.h"
 #include "master/log/consensus/group_survey.h"
@@ -24,6 +24,7 @@
 #include "master/log/consensus/mending.h"
 #include "master/log/consensus/raft_driver.h"
 #include "master/log/consensus/vote_file.h"
+#include "master/log/directory_scrubber.h"
 #include "master/log/events/event_log.h"
 #include "master/log/events/event_shipping.h"
 #include "master/log/journal/disk_watch.h"
@@ -31,7 +32,6 @@
 #include "master/log/journal/log_reserve.h"
 #include "master/log/recovery/identity.h"
 #include "master/master.h"
-#include "master/survivor.h"
 
 namespace gfs::master {
 

@@ -1,4 +1,4 @@
-#include "master/history_copier.h"
+#include "master/health/web/history_copier.h"
 
 #include "bus/host_address.h"
 

@@ -1,4 +1,4 @@
-#include "master/directory_scrubber.h"
+#include "master/log/directory_scrubber.h"
 
 #include "base/disk/scrub_interval.h"
 #include "base/disk/small_file.h"

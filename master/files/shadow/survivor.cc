@@ -1,4 +1,4 @@
-#include "master/survivor.h"
+#include "master/files/shadow/survivor.h"
 
 namespace gfs::master {
 namespace {

@@ -1,4 +1,4 @@
-#include "master/failed_start.h"
+#include "master/log/failed_start.h"
 
 #include <set>
 
