@@ -235,7 +235,7 @@ Task<bool> starts_with_record(std::shared_ptr<client::File> file) {
       client::RecordFound::What::nothing;
 }
 
-// The gaps come from the layouts, which shadows and older masters serve too, unlike the requests of a mount.
+// The gaps come from the layouts, which shadows serve too, unlike the requests of a mount.
 Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file) {
   constexpr std::uint32_t kPage = 256;  // a smaller page fails if retention has deleted its first chunk
   const client::FileInfo& info = file->info();
@@ -252,7 +252,7 @@ Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file) {
     }
   }
   if (gaps.empty()) co_return client::FileMap();
-  // In a copy without gaps, framed records would span chunks, and readers before 0.6.0 would skip them.
+  // Framed records keep their gaps, so that each record has the same offset and chunk in a copy.
   if (co_await starts_with_record(file)) co_return client::FileMap();
   co_return client::FileMap(chunk_size, gaps, info.begin, 0);
 }

@@ -429,7 +429,6 @@ class Client {
     given.lease_ms = detail::milliseconds_of(options.lease);
     given.settle_ms = detail::milliseconds_of(options.settle);
     const auto matches = detail::null_terminated(options.matches), exclude = detail::null_terminated(options.exclude);
-    // An older library accepts only zeros in the fields that it does not know.
     if (!options.matches.empty()) given.matches = matches.data();
     if (!options.exclude.empty()) given.exclude = exclude.data();
     return Stream(gfs_consume_with(get(), path.c_str(), group.c_str(), &given));

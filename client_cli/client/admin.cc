@@ -112,7 +112,7 @@ Task<> Admin::forget_server(ServerId server, bool give_up) {
 
 Task<> Admin::finish_upgrade() {
   bus::FinishUpgrade ask;
-  (void)co_await parts_->context.master.change(std::move(ask), "finalize the upgrade", parts_->context.deadline());
+  (void)co_await parts_->context.master.change(std::move(ask), "check the upgrade", parts_->context.deadline());
 }
 
 Task<bus::AskStop::Reply> Admin::ask_stop(std::vector<ServerId> servers) {

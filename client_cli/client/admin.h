@@ -40,7 +40,7 @@ class Admin {
   // Returns this client's metrics in the Prometheus text format.
   std::string metrics() const;
 
-  // The health in words. unknown_kind: the leader runs an older version.
+  // The health in words.
   Task<bus::Diagnose::Reply> diagnose();
   // Alerts. `code` is as in bus::MuteAlert. A time of 0 ends a mute.
   Task<> mute(std::string code, Duration time);
@@ -69,6 +69,7 @@ class Admin {
   // Commands and queries for servers and repair (bus/messages/client/repair.h).
   Task<> mark_server(bus::MarkServer ask);
   Task<> forget_server(ServerId server, bool give_up = false);
+  // Checks that every node runs the leader's version. conflict: some do not; the message names them.
   Task<> finish_upgrade();
   Task<bus::AskStop::Reply> ask_stop(std::vector<ServerId> servers);
   Task<> set_repair(bus::SetRepair ask);

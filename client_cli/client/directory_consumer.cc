@@ -58,7 +58,6 @@ Task<bus::TakeFiles::Reply> DirectoryConsumer::ask(std::size_t count) {
   ask.remove = settings().remove;
   if (!ask.match.empty()) ask.rules.match.push_back(ask.match);
   if (!ask.rules.match.empty()) ask.match = ask.rules.match.back();
-  if (ask.inode.value == 0 && (ask.remove || !ask.rules.has_only_matches())) co_await check_master();
   if (ask.inode.value == 0)
     ask.inode = (co_await filesystem().stat_at_master(co_await filesystem().real_path(path(), true))).inode;
   ask.lease_ms = static_cast<std::uint32_t>(to_ms(settings().lease));
@@ -84,25 +83,13 @@ Task<bus::TakeFiles::Reply> DirectoryConsumer::ask(std::size_t count) {
   }
 }
 
-Task<> DirectoryConsumer::check_master() {
-  constexpr std::uint32_t kLevelOfRules = 8;
-  Context& context = filesystem().parts().context;
-  const bus::Hello hello{context.endpoint.program()};
-  const bus::Hello::Reply master =
-      co_await context.master.ask(hello, "join the group", context.deadline(), MasterClient::AnswerFrom::master);
-  if (master.level < kLevelOfRules)
-    co_await fail(Code::unknown_kind, "{} cannot settle, exclude or remove files, or ignore case; upgrade the masters",
-                  master.program);
-}
-
 void DirectoryConsumer::warn_of(const bus::TakeFiles& ask, const bus::TakeFiles::Reply& reply) {
   const auto warn = [this](const std::string& text) {
     if (settings().warn) return settings().warn(text);
     log::warn("files_left_out", {{"path", path()}, {"why", text}});
   };
   if (directory_.value == 0 && ask.rules.match.size() > 1 && !reply.has_rules)
-    warn(fmt::format("the group {} has only the pattern {}; a new group in a finalized cluster takes them all",
-                     ask.group, ask.match));
+    warn(fmt::format("the group {} has only the pattern {}; a new group takes them all", ask.group, ask.match));
   if (reply.appended <= 10 * warned_of_) return;
   warned_of_ = reply.appended;
   warn(

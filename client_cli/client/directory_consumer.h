@@ -36,8 +36,6 @@ class DirectoryConsumer final : public JobSource {
   Task<> send_report() override;
   Task<bus::TakeFiles::Reply> ask(std::size_t count);
   std::vector<Job> accept(const bus::TakeFiles::Reply& reply);
-  // An older master would ignore the settings that it does not know.
-  Task<> check_master();
   void warn_of(const bus::TakeFiles& ask, const bus::TakeFiles::Reply& reply);
 
   InodeId directory_;  // after begin()

@@ -32,12 +32,6 @@ Task<bool> claim_unless_removed(WriteClaim* claim) {
   co_return fail(std::move(claimed));
 }
 
-std::string hidden_beside(const std::string& path, Random& random) {
-  constexpr std::size_t kKept = 200;  // of 255: leaves space for the additions
-  const std::size_t name = path.rfind('/') + 1;
-  return fmt::format("{}.{}.gfs-{:016x}", path.substr(0, name), path.substr(name, kKept), random.next());
-}
-
 }  // namespace
 
 Filesystem::Filesystem(Executor& executor, Random& random, bus::Bus& bus, Settings settings)
@@ -95,20 +89,11 @@ Task<std::shared_ptr<File>> Filesystem::open(std::string path, Open how, std::ui
 
 Task<std::shared_ptr<File>> Filesystem::begin_file(std::string path, std::uint32_t replicas) {
   bus::BeginFile ask{path, replicas};
-  Result<FileInfo> info =
-      co_await change_path(parts_->context.master, std::move(ask), "create " + path, parts_->context.deadline())
-          .outcome();
-  const bool hidden = !info && info.error().code == Code::unknown_kind;
-  if (hidden) {
-    path = hidden_beside(path, parts_->context.endpoint.random());
-    bus::CreateFile create{path, replicas};
-    info = co_await change_path(parts_->context.master, std::move(create), "create " + path, parts_->context.deadline())
-               .outcome();
-  }
-  if (!info) co_await fail(std::move(info));
-  info->path = std::move(path);
-  const auto purpose = hidden ? OpenFile::For::writing_hidden : OpenFile::For::writing_unfinished;
-  auto file = std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer, std::move(*info), purpose);
+  FileInfo info =
+      co_await change_path(parts_->context.master, std::move(ask), "create " + path, parts_->context.deadline());
+  info.path = std::move(path);
+  auto file = std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer, std::move(info),
+                                         OpenFile::For::writing_unfinished);
   if (replicas > 0) file->hold_nothing();
   co_return parts_->handles.give(std::move(file));
 }
@@ -126,22 +111,8 @@ Task<FileInfo> or_done_before(Filesystem& fs, Result<FileInfo> moved, InodeId in
 
 }  // namespace
 
-// Not closed before, as the hidden file is not complete for others. Such a master may know no attributes, either.
-Task<FileInfo> Filesystem::show_file(std::shared_ptr<File> file, std::string path, Finish how) {
-  co_await file->sync();
-  Result<FileInfo> renamed = co_await rename(file->info().path, path, how.replace).outcome();
-  FileInfo info = co_await or_done_before(*this, std::move(renamed), file->info().inode, path);
-  static_cast<OpenFile*>(file.get())->finished({});
-  if (how.attributes == bus::Attributes()) co_return info;
-  const Result<FileInfo> set = co_await set_attributes(std::move(path), how.attributes).outcome();
-  if (!set && set.error().code != Code::unknown_kind) co_await fail(Error(set.error()));
-  co_return info;
-}
-
 Task<FileInfo> Filesystem::finish_file(std::shared_ptr<File> file, std::string path, Finish how) {
   auto* const open = dynamic_cast<OpenFile*>(file.get());
-  if (open != nullptr && open->purpose() == OpenFile::For::writing_hidden)
-    co_return co_await show_file(std::move(file), std::move(path), how);
   if (open == nullptr || open->purpose() != OpenFile::For::writing_unfinished)
     co_await fail(Code::invalid_argument, "{}: begin_file() did not give this file", path);
   MasterClient& master = parts_->context.master;
@@ -166,10 +137,6 @@ Task<> Filesystem::drop_file(std::shared_ptr<File> file) {
   std::string what = "drop " + file->info().path;
   auto* const open = dynamic_cast<OpenFile*>(file.get());
   if (open != nullptr) open->finished({});
-  if (open != nullptr && open->purpose() == OpenFile::For::writing_hidden) {
-    (void)co_await remove_now(file->info().path);
-    co_return;
-  }
   Result<bus::Done> dropped =
       co_await parts_->context.master.change_aside(std::move(ask), std::move(what), parts_->context.deadline())
           .outcome();

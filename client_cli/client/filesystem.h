@@ -203,10 +203,6 @@ class Filesystem : public Admin {
 
   // The id of the last mutation ("client:sequence"), for error texts and --json.
   RequestId last_request() const;
-
- private:
-  // finish_file() with a master that knows no files without a name.
-  Task<FileInfo> show_file(std::shared_ptr<File> file, std::string path, Finish how);
 };
 
 }  // namespace gfs::client

@@ -113,9 +113,9 @@ Task<bool> Filesystem::Parts::name_packed(InodeId pack, const std::vector<SmallF
     std::string what = fmt::format("naming {} files from {} on", all.size() - next, all[next].path);
     Result<bus::FinishPack::Reply> reply =
         co_await context.master.change_aside(std::move(ask), std::move(what), context.deadline()).outcome();
-    // The cluster does not support packs, or the paths are too long for one request.
+    // The master cannot take the pack now, or the paths are too long for one request.
     const Code code = reply ? Code::ok : reply.error().code;
-    const bool one_by_one = code == Code::unknown_kind || code == Code::unavailable || code == Code::too_large;
+    const bool one_by_one = code == Code::unavailable || code == Code::too_large;
     if (one_by_one && next == 0) co_return false;
     if (!reply) {
       for (; next < all.size(); ++next) results[which[next]] = fail(Error(reply.error()));

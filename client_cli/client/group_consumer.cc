@@ -118,8 +118,6 @@ Task<GroupConsumer::Taken> GroupConsumer::some(std::size_t most, As as) {
   co_await begin();
   for (bool stood_by = false;;) {
     bus::TakeRecords::Reply seen = co_await take({}, 0, true);
-    if (as == As::jobs && seen.tries < 0)
-      co_await fail(Code::wrong_version, "the master is too old to hand out single records; update it first");
     if (seen.again.to != 0 && !new_first_) {
       std::optional<Taken> left = co_await take_over(seen.again, most, as);
       if (!left) continue;

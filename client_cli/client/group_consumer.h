@@ -43,8 +43,6 @@ class GroupConsumer : public JobSource {
   // io_error: some of those were lost, so the records are redelivered.
   Task<> acknowledge();
 
-  // jobs() fails with wrong_version if the master is too old for single records.
-
   Task<> leave() override;
 
  private:

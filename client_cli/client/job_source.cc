@@ -106,14 +106,11 @@ void JobSource::announce_running(InodeId inode) {
 
 Task<> JobSource::report_running(InodeId inode) {
   Context& context = filesystem_.parts().context;
-  std::function<void()> warn = settings_.on_unrecorded;
   while (true) {
     bus::ReportWorker ask{inode, settings_.group, member_, settings_.due_ms};
-    const Result<bus::Done> reported =
-        co_await context.master
-            .ask(std::move(ask), "report to the leader", context.deadline(), MasterClient::AnswerFrom::master)
-            .outcome();
-    if (!reported && reported.error().code == Code::unknown_kind && warn) std::exchange(warn, {})();
+    (void)co_await context.master
+        .ask(std::move(ask), "report to the leader", context.deadline(), MasterClient::AnswerFrom::master)
+        .outcome();
     co_await context.executor.sleep(std::chrono::milliseconds(bus::ReportWorker::kEveryMs));
   }
 }

@@ -26,7 +26,6 @@ struct GroupSettings {
   bool remove = false;  // directories: removes a file when all groups have processed it, unless it has changed
   std::function<void(const std::string&)> warn = {};  // by default, warnings are logged
   std::int64_t due_ms = bus::kKeepDue;                // as in bus::ReportWorker
-  std::function<void()> on_unrecorded = {};           // is called once if the master cannot record the due time
 
   bool needs_directory() const { return !match.empty() || from_now || remove || rules != bus::GroupRules(); }
 };

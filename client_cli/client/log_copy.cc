@@ -164,7 +164,7 @@ Task<> LogWriter::skip_to(std::uint32_t index) {
     const bus::LocateForAppend::Reply last = co_await context.master.change_aside(ask, what, context.deadline());
     if (last.layout.index >= index) break;
     if (std::exchange(before, last.layout.index) == last.layout.index)
-      co_await fail(Code::wrong_version, "{}: the master cannot do that; upgrade it to 0.4.0 or later", what);
+      co_await fail(Code::malformed, "{}: the master stays at chunk {}", what, last.layout.index);
   }
   PROBE("the copy of a log continued in a later chunk");
 }

@@ -31,7 +31,6 @@ Task<Written> read_log(File& log, std::uint64_t offset);
 // One append() runs at a time, but sync() may run concurrently with it. After an error, open the file again.
 //   conflict: another writer has moved the end of the file. Nothing was written in the wrong place.
 //   sealed: the file has a gap where the bytes belong, so this copy cannot be continued.
-//   wrong_version, unknown_kind: the cluster has not been upgraded yet.
 class LogWriter {
  public:
   // Creates the file if it is missing.

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/log.h"
 #include "bus/codec/codec.h"
 #include "bus/messages/event_kinds.h"
 #include "client_cli/client/cluster/retry_policy.h"
@@ -65,7 +64,7 @@ Task<> Subscriber::begin() {
   subscription_.from = bus::ReadFrom::position;
   begun_ = true;
   const Result<> reported = co_await report(deliveries_).outcome();  // a reader's key can follow, but not report
-  if (report_again_at_ && subscription_.on_unrecorded && (reported || !master_may_recover(reported.error().code)))
+  if (!reported && subscription_.on_unrecorded && !master_may_recover(reported.error().code))
     subscription_.on_unrecorded();
 }
 
@@ -81,12 +80,9 @@ Task<> Subscriber::report(bus::ReportWatcher::Deliveries deliveries, std::uint32
                          .deliveries = deliveries,
                          .dead_letters = dead_letters,
                          .path = subscription_.filter.path};
-  const Result<bus::ReportWatcher::Reply> reply =
-      co_await context.master
-          .ask(std::move(ask), "report the cursor", context.deadline(), MasterClient::AnswerFrom::master)
-          .outcome();
-  if (reply && reply->recorded) report_again_at_.reset();
-  if (!reply && reply.error().code != Code::unknown_kind) co_await fail(Error(reply.error()));
+  (void)co_await context.master.ask(std::move(ask), "report the cursor", context.deadline(),
+                                    MasterClient::AnswerFrom::master);
+  report_again_at_.reset();
 }
 
 Task<> Subscriber::repeat_report() {
@@ -106,22 +102,7 @@ Task<> Subscriber::begin_live() {
   bus::ReadEvents ask{.from = bus::ReadFrom::now, .filter = subscription_.filter, .wait_ms = 0};
   ask.live = bus::ReadEvents::kLiveFromNow;
   const bus::ReadEvents::Reply now = co_await filesystem_.read_events(std::move(ask));
-  co_await note_live(now);
-}
-
-Result<> Subscriber::note_live(const bus::ReadEvents::Reply& reply) {
-  if (reply.live.empty()) {
-    return fail(Code::unknown_kind,
-                "the leading master is older than 0.7.0 and has no live events; upgrade all masters, or watch without "
-                "the option `live`");
-  }
-  live_ = reply.live;
-  if (reply.late_servers > std::exchange(late_servers_, reply.late_servers)) {
-    log::warn("live_events_late",
-              {{"servers", late_servers_},
-               {"why", "chunkservers older than 0.7.0 report appends up to a minute late; upgrade them"}});
-  }
-  return {};
+  live_ = now.live;
 }
 
 Task<std::vector<bus::Event>> Subscriber::next(Duration wait) {
@@ -137,7 +118,7 @@ Task<std::vector<bus::Event>> Subscriber::next(Duration wait) {
     ask.wait_ms = static_cast<std::uint32_t>(to_ms(std::max(until - executor.now(), Duration::zero())));
     const bus::ReadEvents::Reply reply = co_await filesystem_.read_events(std::move(ask));
     std::vector<bus::Event> events = co_await events_of(reply);
-    if (subscription_.live) co_await note_live(reply);
+    if (subscription_.live) live_ = reply.live;
     subscription_.from = bus::ReadFrom::position;
     subscription_.after = reply.next;
     // The master may answer without events before the time is over, to say how far it has searched.

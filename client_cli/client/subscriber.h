@@ -28,11 +28,11 @@ struct Subscription {
   std::string cursor;
   std::uint32_t bytes = 1 << 20;  // of events in one answer, at most; but always one event
   Duration wait = 5s;             // next() gives nothing if there was no event for this long; at most 30 s
-  bool live = false;              // next() also gives live events. It fails with unknown_kind if the master is too old
+  bool live = false;              // next() also gives live events
   // For the lag of the cursor, as in bus::ReportWatcher. The caller applies the patterns itself.
   bus::GroupRules patterns = {};
   std::int64_t due_ms = bus::kKeepDue;
-  std::function<void()> on_unrecorded = {};  // is called at the start if the master does not record them
+  std::function<void()> on_unrecorded = {};  // is called at the start if the key may not report them
 };
 
 class Subscriber {
@@ -52,16 +52,14 @@ class Subscriber {
   // The events up to `through` are processed: moves the cursor there, unless it is there already. The client's appends are
   // synced first. io_error: some of them were lost, so a new Subscriber must process the events again.
   Task<> acknowledge(bus::EventPosition through);
-  // Tells the master how the deliveries of the cursor's events go. It has no effect before the cluster's upgrade is finalized.
+  // Tells the master how the deliveries of the cursor's events go.
   Task<> report(bus::ReportWatcher::Deliveries deliveries, std::uint32_t dead_letters = 0);
 
  private:
   Task<> begin();
   Task<> begin_live();
-  // Repeats a report that the master has not recorded, at most once a minute.
+  // Repeats a report that has failed, at most once a minute.
   Task<> repeat_report();
-  // Notes where the live events continue.
-  Result<> note_live(const bus::ReadEvents::Reply& reply);
   // The path that the cursor belongs to.
   std::string path() const { return subscription_.filter.path.empty() ? "/" : subscription_.filter.path; }
 
@@ -70,7 +68,6 @@ class Subscriber {
   std::uint64_t losses_;  // of appends, when it was created
   bool begun_ = false;
   std::string live_;  // bus::ReadEvents::live
-  std::uint32_t late_servers_ = 0;
   bus::EventPosition acknowledged_;
   bus::ReportWatcher::Deliveries deliveries_ = bus::ReportWatcher::Deliveries::unknown;
   std::optional<Instant> report_again_at_;  // while the master has not recorded the last report

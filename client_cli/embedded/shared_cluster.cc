@@ -163,7 +163,7 @@ Result<std::unique_ptr<SharedCluster>> SharedCluster::open(const std::string& di
     master = fail(std::move(cluster));
   }
   if (!master && master.error().code == Code::in_use) {
-    master.error().message += participant ? ", which does not share it (a daemon, or a version before 0.5.0)"
+    master.error().message += participant ? ", which does not share it (a daemon)"
                                           : ", and sharing is not possible: " + participant.error().message;
   }
   if (!master) return fail(std::move(master));

@@ -51,8 +51,6 @@ int errno_of(const Error& error, Call call) {
       return EDQUOT;
     case Code::too_large:
       return errno_of_too_large(call);
-    case Code::unknown_kind:
-      return call == Call::range ? EOPNOTSUPP : EIO;
     case Code::conflict:
       return call == Call::lock ? EAGAIN : EIO;
     case Code::missing_data:

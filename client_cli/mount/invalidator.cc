@@ -63,8 +63,6 @@ Task<> Invalidator::find_root() {
     found = co_await connection.ask(std::move(by_path)).outcome();
     if (found) connection.note_clock(found->wall_ms, asked);
   }
-  if (!found && found.error().code == Code::unknown_kind)
-    co_await fail(Code::unknown_kind, "the master is too old for mounts; upgrade it to 0.4.0 or later");
   const bus::MountLook::Reply reply = co_await std::move(found);
   if (reply.record.type != bus::FileType::directory)
     co_await fail(Code::not_a_directory, "{} is not a directory", source_);

@@ -24,8 +24,8 @@ class Invalidator {
 
   // Finds the directory, and follows its events forever.
   Task<> run();
-  // Waits until the directory has been found; fails while that is impossible. Returns whether the key and the log level
-  // allow changes.
+  // Waits until the directory has been found; fails while that is impossible. Returns whether the key allows
+  // changes.
   Task<bool> root_found();
   Task<> catch_up();
 

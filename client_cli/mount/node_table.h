@@ -24,7 +24,7 @@ using bus::Stamp;
 
 inline constexpr Duration kCacheTime = 60s;
 
-// Changes with every reported write. The ctime alone is not enough before log level 6.
+// Changes with every reported write.
 struct ContentVersion {
   std::int64_t ctime_ns = 0, mtime_ms = 0;
   std::uint64_t size = 0;
@@ -37,7 +37,7 @@ struct ContentVersion {
 // Equal versions mean equal content, because a claim changes the revision before any write that is never reported.
 struct PagesVersion {
   ContentVersion reported;
-  std::uint32_t revision = 0;  // 0 below log level 8
+  std::uint32_t revision = 0;
   bool operator==(const PagesVersion&) const = default;
 };
 

@@ -45,8 +45,7 @@ Task<> Session::open() {
 
 Task<> Session::begin() {
   const Result<bus::Done> opened = co_await connection_.ask(description_).outcome();
-  if (!opened && (opened.error().code == Code::not_allowed || opened.error().code == Code::unknown_kind))
-    co_await fail(Code::read_only, "{}", opened.error().message);
+  if (!opened && opened.error().code == Code::not_allowed) co_await fail(Code::read_only, "{}", opened.error().message);
   if (!opened) co_await fail(Error(opened.error()));
   term_ = 1;
   connection_.note_activity();

@@ -52,7 +52,7 @@ class Session {
   // `description` lacks the id.
   Session(Connection& connection, Observer& observer, bus::MountOpen description);
 
-  // Opens the session, unless it is open. read_only: the key or the log level does not allow one.
+  // Opens the session, unless it is open. read_only: the key does not allow one.
   Task<> open();
   Task<> close();
   // Cancels its tasks, which may refer to the observer.

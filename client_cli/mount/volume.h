@@ -96,7 +96,7 @@ class Volume {
   Task<std::optional<std::uint64_t>> seek(HandleId handle, std::uint64_t offset, bool hole);
   // Makes the file at least this long.
   Task<> allocate(HandleId handle, std::uint64_t size);
-  // Makes a hole of the part of a range that the file has. unknown_kind: the upgrade is not finalized.
+  // Makes a hole of the part of a range that the file has.
   Task<> punch(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread = 0);
   // The same, and makes the file at least as long as the range.
   Task<> zero(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread = 0);

@@ -118,7 +118,6 @@ Task<std::uint64_t> Volume::copy_extents(RangeCopy range) {
   const OpenFiles::Handle* target = co_await parts_->files.handle(range.target);
   File& to = target->shared->file;
   co_await to.measure();  // the holes must also replace the unsynced bytes of other clients
-  if (!from.takes_punches() && range.target_offset < to.size()) co_return 0;
   PageGuard pages(parts_->group, target->shared);
   const auto seek = [&](std::uint64_t at, bool hole, std::uint64_t end) -> Task<std::uint64_t> {
     const std::uint64_t found = co_await from.seek(range.source_offset + at, hole, range.source_offset + end);

@@ -137,9 +137,6 @@ class SplitPlanner {
     if (found.record.links == 0) co_await fail(Code::not_found, "{} was removed", path);
     if (found.record.type != FileType::file || found.record.special != bus::SpecialFile::none)
       co_await fail(Code::conflict, "{} was replaced while it was being divided into splits", path);
-    if (!found.writes.known)
-      co_await fail(Code::wrong_version,
-                    "splits need log level 8; upgrade the masters and run `gfs-cli upgrade finalize`");
     Split::File file{.cluster = filesystem_.cluster(),
                      .inode = found.record.inode,
                      .path = path,

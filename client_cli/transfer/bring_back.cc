@@ -34,7 +34,7 @@ Task<std::string> SizeLimits::objection(bus::CheckFit file) {
   Result<bus::Done> fits =
       co_await context.master.ask(file, file.path, context.deadline(), client::MasterClient::AnswerFrom::master)
           .outcome();
-  if (fits || fits.error().code == Code::unknown_kind) co_return "";
+  if (fits) co_return "";
   if (fits.error().code == Code::refused)
     co_return fits.error().message.substr(fits.error().message.starts_with(file.path + ": ") ? file.path.size() + 2
                                                                                              : 0);

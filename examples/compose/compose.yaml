@@ -3,7 +3,7 @@
 #   docker compose run --rm create      # once
 #   docker compose up --detach
 x-gfs: &gfs
-  image: localhost/gfs:0.7.0
+  image: localhost/gfs:0.8.0
   read_only: true
   tmpfs: ["/tmp:mode=1777", "/var/tmp:mode=1777"]
   cap_drop: [ALL]

@@ -142,6 +142,7 @@ class ChunkServer : public Node {
   }
   void serve() override {
     endpoint->serve_data<&ChunkServer::pushed>(*this);
+    endpoint->serve<&ChunkServer::reserve>(*this);
     endpoint->serve<&ChunkServer::write>(*this);
     endpoint->serve<&ChunkServer::append>(*this);
     endpoint->serve<&ChunkServer::inspect>(*this);
@@ -173,6 +174,9 @@ class ChunkServer : public Node {
     for (const Instant end = world_.now() + 1s; push_delay && !has_arrived() && world_.now() < end;)
       co_await world_.sleep(10ms);
   }
+  Task<bus::ReservePush::Reply> reserve(bus::ReservePush /*ask*/, bus::Caller /*caller*/) {
+    co_return bus::ReservePush::Reply{};
+  }
   Task<bus::WriteChunk::Reply> write(bus::WriteChunk ask, bus::Caller caller) {
     requests.push_back(caller.request);
     floors.push_back(ask.floor);
@@ -183,7 +187,7 @@ class ChunkServer : public Node {
     co_await wait_for_delayed_push(caller.request);
     if (states->frozen.contains(ask.handle)) co_await fail(Code::not_primary, "chunk {} is frozen", ask.handle);
     if (ask.version != states->version_of(ask.handle)) co_await fail(Code::stale_version, "{} is gone", ask.version);
-    const bool is_attached = takes_payload && !ask.payload.empty();
+    const bool is_attached = !ask.payload.empty();
     for (ChunkServer* member : *members) {
       if (is_attached) break;
       if (!member->staged.contains(caller.request) || member->staged_for[caller.request] != ask.handle)
@@ -200,7 +204,7 @@ class ChunkServer : public Node {
       ++member->times[caller.request];
     }
     co_await after(fault);
-    co_return bus::WriteChunk::Reply{{1}, chunks[ask.handle].size(), false, takes_payload};
+    co_return bus::WriteChunk::Reply{{1}, chunks[ask.handle].size(), false, true};
   }
   Task<bus::AppendChunk::Reply> append(bus::AppendChunk ask, bus::Caller caller) {
     appends.push_back({caller.request, ask});
@@ -300,7 +304,6 @@ class ChunkServer : public Node {
 
   const ServerId id;
   bool flips_bits = false;
-  bool takes_payload = false;
   std::set<std::uint64_t> bad_blocks;  // of every chunk
   std::vector<ChunkServer*>* members = nullptr;
   AppendStates* states = nullptr;
@@ -332,7 +335,9 @@ class Master : public Node {
   void serve() override {
     endpoint->serve<&Master::hello>(*this);
     endpoint->serve<&Master::create>(*this);
-    endpoint->serve<&Master::rename>(*this);
+    endpoint->serve<&Master::begin_file>(*this);
+    endpoint->serve<&Master::finish_file>(*this);
+    endpoint->serve<&Master::claim>(*this);
     endpoint->serve<&Master::stat>(*this);
     endpoint->serve<&Master::locate_for_read>(*this);
     endpoint->serve<&Master::locate_for_write>(*this);
@@ -369,8 +374,13 @@ class Master : public Node {
     if (!first && *created != caller.request) co_await fail(Code::already_exists, "{} is there", ask.path);
     co_return info();
   }
-  Task<FileInfo> rename(bus::Rename, bus::Caller) {
-    co_await before("rename");
+  Task<bus::Done> claim(bus::ClaimFile /*ask*/, bus::Caller /*caller*/) { co_return bus::Done{}; }
+  Task<FileInfo> begin_file(bus::BeginFile /*ask*/, bus::Caller /*caller*/) {
+    co_await before("begin_file");
+    co_return info();
+  }
+  Task<FileInfo> finish_file(bus::FinishFile /*ask*/, bus::Caller /*caller*/) {
+    co_await before("finish_file");
     co_return info();
   }
   Task<FileInfo> stat(bus::Stat, bus::Caller) {

@@ -46,11 +46,10 @@ TEST_F(Names, KnowsTheLogIndexOfTheLatestAnswer) {
   EXPECT_EQ(fs().last_index(), 42u) << "an error reflects it too";
 }
 
-// The fake master knows no files without a name.
 TEST_F(Names, AFileThatAnEarlierCallFinishedIsFinished) {
   Result<std::shared_ptr<File>> file = run(fs().begin_file("/f"));
   ASSERT_TRUE(file) << file.error().text();
-  master.faults["rename"] = {{Code::not_found}};
+  master.faults["finish_file"] = {{Code::not_found}};
   Result<FileInfo> finished = run(fs().finish_file(*file, "/f", {}));
   ASSERT_TRUE(finished) << finished.error().text();
   EXPECT_EQ(finished->inode, (*file)->info().inode);

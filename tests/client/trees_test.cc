@@ -1,10 +1,8 @@
-// Tree listings are the same whether the master supports tree requests or only lists single directories.
+// Tree listings and their sums are complete across pages.
 #include "client_cli/client/cluster/trees.h"
 
 #include <gmock/gmock.h>
 
-#include "client_cli/client/operations/files_at_risk.h"
-#include "master/files/services/answers/name_answers.h"
 #include "master/files/services/answers/tree_answers.h"
 #include "tests/client/fake_cluster.h"
 
@@ -14,19 +12,16 @@ namespace {
 // A master that serves only the namespace.
 class NamesMaster : public Node {
  public:
-  NamesMaster(SimExecutor& world, Random& random, bus::SimNetwork& network, std::string name, bool knows_trees)
-      : Node(world, random, network, std::move(name), ClusterId::random(random), bus::kMaster), knows_(knows_trees) {
+  NamesMaster(SimExecutor& world, Random& random, bus::SimNetwork& network)
+      : Node(world, random, network, "master", ClusterId::random(random), bus::kMaster) {
     up();
   }
   void serve() override {
     endpoint->serve<&NamesMaster::hello>(*this);
-    endpoint->serve<&NamesMaster::list>(*this);
-    if (!knows_) return;
     endpoint->serve<&NamesMaster::list_tree>(*this);
     endpoint->serve<&NamesMaster::list_usage>(*this);
   }
   Task<bus::Hello::Reply> hello(bus::Hello, bus::Caller) { co_return bus::Hello::Reply{cluster_, "fake", kChunk}; }
-  Task<bus::List::Reply> list(bus::List ask, bus::Caller) { co_return co_await answer(state, std::move(ask)); }
   Task<bus::ListTree::Reply> list_tree(bus::ListTree ask, bus::Caller) { co_return co_await answer(state, ask); }
   Task<bus::ListUsage::Reply> list_usage(bus::ListUsage ask, bus::Caller) { co_return co_await answer(state, ask); }
 
@@ -39,57 +34,39 @@ class NamesMaster : public Node {
   master::MasterState state;
 
  private:
-  const bool knows_;
   WallMs time_ = 0;
 };
 
-TEST(Trees, AnOlderMasterCannotListFilesByHealth) {
+TEST(Trees, ListingAndUsageCoverAllPages) {
   SimExecutor world;
   Random random{3};
   bus::SimNetwork network{world, 4};
-  NamesMaster master(world, random, network, "old", true);
+  NamesMaster master(world, random, network);
+  for (const char* path : {"/t/a/b", "/t/a0", "/t/c"}) master.run(master::MakeDirectoryOp{path, true});
+  master.run(master::CreateFileOp{"/t/a/f", 3});
+  master.run(master::SetSizeOp{master.state.names().find("/t/a/f").value(), 7});
+  for (int i = 0; i < 1005; ++i) master.run(master::CreateFileOp{fmt::format("/t/a/b/{:04}", i), 3});
   bus::SimBus seat(network, world, "client");
   Settings settings;
   settings.master = master.control;
   Filesystem fs(world, random, seat, settings);
-  FilesAtRisk files("/", FilesAtRisk::Risk::unreadable);
-  EXPECT_EQ(world.run(files.next(fs), 60s).error().code, Code::wrong_version);
-}
-
-TEST(Trees, AnOlderMasterGivesTheSameFromItsDirectories) {
-  SimExecutor world;
-  Random random{3};
-  bus::SimNetwork network{world, 4};
-  std::vector<std::vector<std::string>> said;
-  for (bool knows_trees : {true, false}) {
-    NamesMaster master(world, random, network, knows_trees ? "new" : "old", knows_trees);
-    for (const char* path : {"/t/a/b", "/t/a0", "/t/c"}) master.run(master::MakeDirectoryOp{path, true});
-    master.run(master::CreateFileOp{"/t/a/f", 3});
-    master.run(master::SetSizeOp{master.state.names().find("/t/a/f").value(), 7});
-    for (int i = 0; i < 1005; ++i) master.run(master::CreateFileOp{fmt::format("/t/a/b/{:04}", i), 3});
-    bus::SimBus seat(network, world, knows_trees ? "one" : "two");
-    Settings settings;
-    settings.master = master.control;
-    Filesystem fs(world, random, seat, settings);
-    std::vector<std::string>& all = said.emplace_back();
-    std::string after;
-    do {
-      const bus::ListTree::Reply page = world.run(fs.tree_page("/t", after)).value();
-      for (const auto& [info, last] : page.entries) all.push_back(info.path + (last ? "$" : ""));
-      after = page.next;
-    } while (!after.empty());
-    for (bool below : {false, true}) {
-      for (const DirectoryUsage& one : world.run(fs.usage("/t", below)).value())
-        all.push_back(fmt::format("{} {} {} {}", one.path, one.files, one.directories, one.bytes));
-    }
-    EXPECT_EQ(world.run(fs.tree_page("/t/a/f")).error().code, Code::not_a_directory);
-    EXPECT_EQ(world.run(fs.tree_page("/u")).error().code, Code::not_found);
+  std::vector<std::string> all;
+  std::string after;
+  do {
+    const bus::ListTree::Reply page = world.run(fs.tree_page("/t", after)).value();
+    for (const auto& [info, last] : page.entries) all.push_back(info.path + (last ? "$" : ""));
+    after = page.next;
+  } while (!after.empty());
+  for (const bool below : {false, true}) {
+    for (const DirectoryUsage& one : world.run(fs.usage("/t", below)).value())
+      all.push_back(fmt::format("{} {} {} {}", one.path, one.files, one.directories, one.bytes));
   }
-  EXPECT_EQ(said[0], said[1]);
-  ASSERT_EQ(said[0].size(), 1010u + 1 + 5);
-  EXPECT_EQ(said[0][1010], "/t 1006 4 7");
-  EXPECT_EQ(said[0][0], "/t/a");
-  EXPECT_EQ(said[0][1009], "/t/c$");
+  EXPECT_EQ(world.run(fs.tree_page("/t/a/f")).error().code, Code::not_a_directory);
+  EXPECT_EQ(world.run(fs.tree_page("/u")).error().code, Code::not_found);
+  ASSERT_EQ(all.size(), 1010u + 1 + 5);
+  EXPECT_EQ(all[1010], "/t 1006 4 7");
+  EXPECT_EQ(all[0], "/t/a");
+  EXPECT_EQ(all[1009], "/t/c$");
 }
 
 }  // namespace

@@ -8,7 +8,7 @@ namespace {
 
 struct BatchedWrites : Cluster {
   void SetUp() override {
-    servers[0].takes_payload = true;
+    servers[0].endpoint->serve<&BatchedWrites::write_batch>(*this);
     file = std::static_pointer_cast<OpenFile>(open());
     ASSERT_TRUE(run(file->write(0, Bytes::of("....."))));
     servers[0].calls.clear();
@@ -34,7 +34,6 @@ struct BatchedWrites : Cluster {
     co_await servers[0].after(fault);
     co_return reply;
   }
-  void serve_batches() { servers[0].endpoint->serve<&BatchedWrites::write_batch>(*this); }
   void write_three(const std::string& text) {
     std::vector<Task<>> writes;
     for (const std::uint64_t offset : {0, 2, 4}) {
@@ -46,29 +45,19 @@ struct BatchedWrites : Cluster {
     EXPECT_EQ(servers[0].chunks[{100}], fmt::format("{0}.{0}.{0}", text));
   }
 
-  using Calls = std::map<std::string, int>;
   std::shared_ptr<OpenFile> file;
 };
 
 TEST_F(BatchedWrites, OnlyTheFailedWriteIsRepeated) {
-  serve_batches();
   write_three("a");
   ASSERT_EQ(servers[0].requests.size(), 4);
   EXPECT_EQ(servers[0].requests[3], servers[0].requests[1]);
 }
 
 TEST_F(BatchedWrites, KeepTheirRequestIdsIfTheReplyIsLost) {
-  serve_batches();
   servers[0].faults["batch"].push_back({.done = true, .silent = true});
   write_three("a");
   EXPECT_EQ(servers[0].applied.size(), 4);
-}
-
-TEST_F(BatchedWrites, GoSeparatelyToAnOlderServer) {
-  write_three("a");
-  serve_batches();
-  write_three("b");
-  EXPECT_EQ(servers[0].calls, (Calls{{"write", 6}}));
 }
 
 }  // namespace

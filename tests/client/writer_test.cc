@@ -47,7 +47,6 @@ TEST_F(Writing, AWholeFileIsReadBackAfterItsChunkChangedVersion) {
     ASSERT_TRUE(run(file->write(6, Bytes::of("after"))));
     const Result<> synced = run(file->sync());
     EXPECT_EQ(synced ? Code::ok : synced.error().code, lost ? Code::io_error : Code::ok);
-    master.created.reset();
   }
 }
 

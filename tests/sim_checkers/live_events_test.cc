@@ -156,32 +156,6 @@ TEST_F(LiveSubscriber, ServersThatAreOnlyLateDoNotShortenAFile) {
   EXPECT_GE(synced(), 0) << "nobody waits for servers that are lost";
 }
 
-struct MasterWithoutLiveEvents {
-  Task<bus::Hello::Reply> hello(bus::Hello /*ask*/, bus::Caller /*caller*/) {
-    co_return bus::Hello::Reply{cluster, "gfs-master 0.6.0", 64 << 20};
-  }
-  Task<bus::ReadEvents::Reply> read(bus::ReadEvents /*ask*/, bus::Caller /*caller*/) { co_return reply; }
-  ClusterId cluster;
-  bus::ReadEvents::Reply reply{};
-};
-
-TEST_F(LiveSubscriber, AnOlderMasterIsAnError) {
-  bus::SimBus old_bus(network, node, "old");
-  bus::SimBus client_bus(network, node, "client1");
-  MasterWithoutLiveEvents old{ClusterId::random(random)};
-  bus::Endpoint endpoint(node, random, old_bus, {.role = bus::kMaster, .program = "gfs-master 0.6.0"});
-  endpoint.set_cluster(old.cluster);
-  endpoint.serve<&MasterWithoutLiveEvents::hello>(old);
-  endpoint.serve<&MasterWithoutLiveEvents::read>(old);
-  client::Settings settings;
-  settings.master = "tcp://old:7500";
-  ASSERT_TRUE(old_bus.listen({settings.master, {}, {}}));
-  client::Filesystem client(node, random, client_bus, settings);
-  EXPECT_TRUE(world.run(client::Subscriber(client, {}).next(0s), 60s));
-  const auto live = world.run(client::Subscriber(client, {.live = true}).next(0s), 60s);
-  EXPECT_EQ(live.error().code, Code::unknown_kind);
-}
-
 TEST_F(LiveSubscriber, AMalformedPositionIsRejected) {
   for (const char* live : {"yes", "-", "12-", "12-3x"}) {
     const bus::ReadEvents ask{.from = bus::ReadFrom::now, .wait_ms = 0, .live = live};

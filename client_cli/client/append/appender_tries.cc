@@ -278,8 +278,6 @@ Task<> FileAppender::recover(std::shared_ptr<Flight> flight, Error error, Server
   ServerId primary = flight->at && server == flight->at->layout.primary ? server : ServerId{};
   bool again = flight->in_a_row.again(error.code, rule, primary) && !no_predecessor;
   if (error.code == Code::no_space && !context_.master.waits_for_space()) again = false;
-  if (error.code == Code::invalid_argument && flight->offset)
-    error = {Code::wrong_version, "the chunkserver cannot append at a given offset; upgrade it to 0.4.0 or later", {}};
   if (error.code == Code::invalid_argument) error.code = Code::conflict;  // the id was used for another request
   flight->unreachable = {};
   switch (rule.change) {

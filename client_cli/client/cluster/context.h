@@ -99,7 +99,6 @@ struct Context {
   JobAttempts jobs;
   std::map<InodeId, bus::LockHolder> lock_holders;  // the files that a mount writes to under a lock
   SharedWindows windows{.spare = 2 * settings.window};
-  Instant reserves_again{};  // after a server has turned out not to know ReservePush
   struct {
     Duration took{};
     Instant valid_until{};

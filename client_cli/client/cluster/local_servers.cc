@@ -28,7 +28,7 @@ Task<> LocalServers::connect(bus::Member member) {
       co_await endpoint_.call(bus::Peer::at(member.control), bus::GetLocalSockets(), options).outcome();
   if (offer) {
     endpoint_.bus().use_local_sockets({member.control, member.data, {}}, *offer);
-  } else if (offer.error().code == Code::refused || offer.error().code == Code::unknown_kind) {
+  } else if (offer.error().code == Code::refused) {
     servers_[member.server].next_check = endpoint_.executor().now() + kAfterLocalRefusal;
   }
 }

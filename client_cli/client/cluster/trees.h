@@ -1,4 +1,4 @@
-// Reads whole trees from the master, page by page. With an older master, it lists each directory separately.
+// Reads whole trees from the master, page by page.
 //
 // See Filesystem::tree_page() and Filesystem::usage().
 #pragma once

@@ -90,8 +90,8 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
     context_.blocked_ports.rotate(chain, operation.first_hop, context_.executor.now());
     fragment.handle = operation.layout.handle;
     const bool precedes_sync = hint != SyncHint::none && hint != SyncHint::before_naming;
-    const bool carries = content.hole > 0 || (precedes_sync && taking_payloads_.contains(primary.server)) ||
-                         context_.blocked_ports.contains_all(chain, context_.executor.now());
+    const bool carries =
+        content.hole > 0 || precedes_sync || context_.blocked_ports.contains_all(chain, context_.executor.now());
     const bool is_staged = std::exchange(staged, {}) == version_of(operation.layout);
     if (turn == Turn::reserved && !is_staged) {
       auto reserved =
@@ -135,17 +135,13 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
       again = written.error().code == Code::missing_data &&
               co_await is_on_its_way(&context_, id, asked, pushes, &operation.deadline);
     }
-    if (written && written->takes_payload) taking_payloads_.insert(primary.server);
     if (written)
       co_return acknowledged_by(
           operation.layout, *written,
           {context_.executor.now() - sent, context_.endpoint.bus().distance(primary.control), written->load});
     if (!carries && keeps_pushed_bytes(written.error().code)) staged = version_of(operation.layout);
-    if (written.error().code == Code::missing_data) {
-      if (carries) context_.blocked_ports.clear();  // an older primary takes only pushed bytes
-      if (!carries) context_.blocked_ports.note_lost_push(chain.front(), context_.executor.now());
-    }
-    taking_payloads_.erase(primary.server);  // its upgrade may have been rolled back
+    if (!carries && written.error().code == Code::missing_data)
+      context_.blocked_ports.note_lost_push(chain.front(), context_.executor.now());
     operation.attempts.failed_with_effect(server_text(primary), written.error());
     co_await recover(operation, written.error(), primary.server);
   }

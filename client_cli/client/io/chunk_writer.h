@@ -14,7 +14,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 
 #include "base/bytes.h"
 #include "client_cli/client/cluster/context.h"
@@ -61,7 +60,7 @@ class ChunkWriter {
     return context_.meter.measure(Meter::Op::write,
                                   try_write(std::move(at), offset, {std::move(bytes)}, deadline, version, hint, turn));
   }
-  // Makes a hole of a range within the chunk, as far as the chunk reaches. Needs log level 9.
+  // Makes a hole of a range within the chunk, as far as the chunk reaches.
   Task<ChunkHandle> punch(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline,
                           Acknowledged* version) {
     return context_.meter.measure(Meter::Op::write, try_write(std::move(at), offset, {{}, size}, deadline, version,
@@ -109,7 +108,6 @@ class ChunkWriter {
   Context& context_;
   ChunkReader reader_{context_};
   WriteBatcher batcher_{context_};
-  std::set<ServerId> taking_payloads_;  // the primaries that have said so
 };
 
 // The layout's primary, or an error that says what the layout lacks.

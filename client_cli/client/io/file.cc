@@ -284,11 +284,8 @@ Task<> OpenFile::append(Bytes bytes) {
 Task<> OpenFile::skip(std::uint64_t size) {
   const std::uint64_t start = std::max(append_at_, size_);
   co_await check_writable(start, size);
-  // An older master takes the size of an upload from its last write.
-  const std::uint64_t written = purpose_ == For::writing_hidden ? 1 : 0;
   co_await write_held();
-  size_ = append_at_ = start + size - written;
-  if (written > 0) co_await append(zeros(written));
+  size_ = append_at_ = start + size;
 }
 
 Instant OpenFile::moved_on(Instant deadline) const {
@@ -299,7 +296,7 @@ Instant OpenFile::moved_on(Instant deadline) const {
 // The wait needs no timer. The writes in flight began earlier, and each ends at its deadline unless it makes progress.
 Task<OpenFile::Admitted> OpenFile::admit(std::uint64_t offset, Bytes rest, Instant deadline) {
   const bool extends_mounted = purpose_ == For::writing_mounted && offset >= size_;
-  const bool atomic = purpose_ != For::writing_unfinished && purpose_ != For::writing_hidden && !extends_mounted;
+  const bool atomic = purpose_ != For::writing_unfinished && !extends_mounted;
   writing_.resume(context_.executor.now());
   while (true) {
     deadline = moved_on(deadline);
@@ -369,20 +366,9 @@ Task<> OpenFile::sync_all() {
 Task<FileInfo> OpenFile::stat() {
   co_await check_open();
   bus::StatInode ask{info_.inode};
-  Result<FileInfo> found = co_await context_.master.ask(ask, "stat " + info_.path, context_.deadline()).outcome();
-  if (!found && found.error().code == Code::unknown_kind) found = co_await stat_by_path().outcome();
-  if (found) found->size = size_;
-  co_return std::move(found);
-}
-
-Task<FileInfo> OpenFile::stat_by_path() {
-  bus::Stat ask{info_.path};
-  Result<FileInfo> found = co_await context_.master.ask(ask, "stat " + info_.path, context_.deadline()).outcome();
-  if (!found && client::is_temporary(found.error().code)) co_return std::move(found);
-  if (found && found->inode == info_.inode) co_return std::move(found);
-  FileInfo opened = info_;
-  opened.path.clear();
-  co_return opened;
+  FileInfo found = co_await context_.master.ask(ask, "stat " + info_.path, context_.deadline());
+  found.size = size_;
+  co_return found;
 }
 
 Task<> OpenFile::truncate(std::uint64_t size) {
@@ -392,14 +378,6 @@ Task<> OpenFile::truncate(std::uint64_t size) {
   const std::string what = "truncate " + info_.path;
   bus::TruncateInode ask{info_.inode, size};
   Result<FileInfo> done = co_await context_.master.change(ask, what, context_.deadline()).outcome();
-  if (!done && done.error().code == Code::unknown_kind) {
-    const FileInfo there = co_await stat_by_path();
-    if (there.path.empty())
-      co_await fail(Code::wrong_version, "{}: it was moved, and the master is too old to find it; update the master",
-                    what);
-    bus::Truncate by_path{info_.path, size};
-    done = co_await context_.master.change(std::move(by_path), what, context_.deadline()).outcome();
-  }
   context_.layouts.drop_file(info_.inode);
   if (!done) co_await fail(std::move(done));
   unsynced_.note_truncated(done->chunks);

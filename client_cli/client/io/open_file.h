@@ -38,9 +38,8 @@ namespace gfs::client {
 class OpenFile final : public File {
  public:
   // writing_new: open() has created the file. writing_unfinished: it has no name yet (Filesystem::begin_file).
-  // writing_hidden: the same with a master that knows no files without a name: it has a hidden one.
   // writing_mounted: a mount writes, and assumes that others do not write to the same bytes before it has synced them.
-  enum class For : std::uint8_t { reading, writing, writing_new, writing_unfinished, writing_hidden, writing_mounted };
+  enum class For : std::uint8_t { reading, writing, writing_new, writing_unfinished, writing_mounted };
   OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, FileInfo info, For purpose,
            ChunkReader::End end = {});
 
@@ -65,7 +64,7 @@ class OpenFile final : public File {
   Task<FileInfo> stat();
   // Syncs earlier writes first. not_found: the file was removed, or has no name yet.
   Task<> truncate(std::uint64_t size);
-  // Makes a hole of a range within a chunk that exists. It counts as a write. Needs log level 9.
+  // Makes a hole of a range within a chunk that exists. It counts as a write.
   Task<> punch(std::uint64_t offset, std::uint64_t size);
   // Like sync(), but also covers the bytes that the file had when it was opened. Their writer may not have synced them.
   Task<> sync_all();
@@ -110,8 +109,6 @@ class OpenFile final : public File {
   // Forces the chunks to disk and reports the file to the master. `from`: the first byte written at a position since
   // the last report.
   Task<> save(std::uint64_t from, bool closing);
-  // stat() with a master that cannot look up an inode.
-  Task<FileInfo> stat_by_path();
   // Tells the master from time to time that an unfinished file is still being written, however slow its source is.
   Task<> keep();
   // Returns true if the bytes stay in memory. Otherwise the bytes that were held are in the file's chunk afterwards.

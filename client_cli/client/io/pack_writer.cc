@@ -20,8 +20,7 @@ constexpr int kAttemptsMax = 3;
 constexpr std::uint64_t kBatchMax = 256 << 10;  // bytes in one write
 constexpr std::size_t kBatchesMax = 4;          // in flight to one pack; more than one only if they are full
 constexpr std::size_t kDirectoriesMax = 1024;
-constexpr Duration kPackAge = 30s;  // less than a ticket lasts
-constexpr Duration kUnsupportedTime = 1min;
+constexpr Duration kPackAge = 30s;       // less than a ticket lasts
 constexpr Duration kQuickWrite = 250ms;  // 1 MiB takes longer at 100 Mbit/s
 constexpr Duration kSlowWriteRemembered = 1min;
 constexpr std::uint64_t kWaitingBytesMax = 4 << 20;
@@ -113,7 +112,7 @@ void PackWriter::forget(InodeId pack) {
 }
 
 Task<std::shared_ptr<PackWriter::Pack>> PackWriter::find(Directory directory, bus::OpenPack ask, Instant deadline) {
-  while (context_.executor.now() >= unsupported_until_) {
+  while (true) {
     const auto found = known_.find(directory);
     if (found != known_.end() && !found->second->failed && context_.executor.now() - found->second->asked < kPackAge)
       co_return found->second;
@@ -135,11 +134,8 @@ Task<std::shared_ptr<PackWriter::Pack>> PackWriter::ask_master(Directory directo
     ask.unreachable = before->second->unreachable;
   }
   const Instant asked = context_.executor.now();
-  Result<bus::OpenPack::Reply> reply = co_await ask_about_path(context_.master, std::move(ask), std::move(what),
-                                                               deadline, MasterClient::AnswerFrom::master)
-                                           .outcome();
-  if (!reply && reply.error().code == Code::unknown_kind) unsupported_until_ = asked + kUnsupportedTime;
-  bus::OpenPack::Reply open = co_await std::move(reply);
+  bus::OpenPack::Reply open = co_await ask_about_path(context_.master, std::move(ask), std::move(what), deadline,
+                                                      MasterClient::AnswerFrom::master);
   if (!latest_ || latest_->failed || latest_->open.pack != open.pack) latest_ = std::make_shared<Pack>();
   latest_->open = std::move(open);
   latest_->asked = asked;
@@ -224,7 +220,6 @@ Task<std::uint64_t> PackWriter::send(std::shared_ptr<Pack> pack, Bytes bytes) {
       co_await context_.endpoint.call(std::move(to), std::move(ask), std::move(options)).outcome();
   if (added) co_return added->offset;
   if (added.error().code == Code::unreachable) pack->unreachable = primary.server;
-  if (added.error().code == Code::unknown_kind) unsupported_until_ = context_.executor.now() + kUnsupportedTime;
   co_return fail(std::move(added));
 }
 

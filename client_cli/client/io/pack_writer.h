@@ -56,7 +56,7 @@ class PackWriter {
   void note_changed(std::uint64_t size) {
     if (size > kSmallMax) only_small_until_ = context_.executor.now() + 10min;
   }
-  // Whether this client has been given an open pack, so the cluster supports them.
+  // Whether this client has been given an open pack.
   bool in_use() const { return latest_ != nullptr; }
 
  private:
@@ -80,7 +80,6 @@ class PackWriter {
   Context& context_;
   std::map<Directory, std::shared_ptr<Pack>> known_;
   std::shared_ptr<Pack> latest_;  // directories with the same pack share its queue
-  Instant unsupported_until_{};   // the cluster is too old for open packs; it is asked again then
   Instant only_small_until_{};
   SingleFlight<Directory, std::shared_ptr<Pack>> asking_;
   TaskGroup group_;

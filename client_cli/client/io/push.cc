@@ -28,16 +28,13 @@ Result<> push(Context& context, const std::vector<bus::Member>& chain, bus::Push
 Task<bus::ReservePush::Reply> reserve(Context* context, const bus::ChunkLayout* layout, bus::Member primary,
                                       RequestId id, std::uint64_t size, Instant* deadline) {
   const Instant asked = context->executor.now();
-  if (asked < context->reserves_again) co_return bus::ReservePush::Reply{};
   const bus::ReservePush ask{layout->handle, layout->version, size};
   bus::CallOptions options = context->one_try(*deadline, id);
   options.ticket = layout->ticket;
   Result<bus::ReservePush::Reply> reply =
       co_await context->endpoint.call(bus::Peer::at(primary.control), ask, std::move(options)).outcome();
   *deadline = context->extended(*deadline, asked, bus::ReservePush::kind);
-  if (reply || reply.error().code != Code::unknown_kind) co_return std::move(reply);
-  context->reserves_again = asked + 10min;
-  co_return bus::ReservePush::Reply{};
+  co_return std::move(reply);
 }
 
 void PushSeries::note_push(const Context& context, std::uint64_t size, std::size_t members) {

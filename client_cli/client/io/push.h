@@ -12,8 +12,8 @@ namespace gfs::client {
 // `chain` is in the order the bytes travel. Errors name the first member.
 Result<> push(Context& context, const std::vector<bus::Member>& chain, bus::PushFragment fragment);
 
-// Waits for the writer's turn at the primary. An older server makes no writer wait. The pointers outlive the task, and
-// `deadline` moves on while the writers ahead make progress.
+// Waits for the writer's turn at the primary. The pointers outlive the task, and `deadline` moves on while the writers
+// ahead make progress.
 Task<bus::ReservePush::Reply> reserve(Context* context, const bus::ChunkLayout* layout, bus::Member primary,
                                       RequestId id, std::uint64_t size, Instant* deadline);
 

@@ -14,8 +14,6 @@ namespace gfs::client {
 
 namespace {
 
-constexpr Duration kTryBatchesAgain = 10min;
-
 struct WaitingWrite {
   bus::WriteChunk ask;
   bus::CallOptions options;
@@ -78,9 +76,7 @@ Task<bus::WriteChunk::Reply> WriteBatcher::send(bus::Member primary, bus::WriteC
     batch->writes.push_back({ask, options, {}});
     Future<bus::WriteChunk::Reply> result = batch->writes.back().result.future();
     if (ask.sync) flush();
-    Result<bus::WriteChunk::Reply> written = co_await std::move(result).outcome();
-    if (written || written.error().code != Code::unknown_kind) co_return std::move(written);
-    unsupported_until_[primary.server] = context_.executor.now() + kTryBatchesAgain;
+    co_return co_await std::move(result);
   }
   co_return co_await context_.endpoint.call(bus::Peer::at(primary.control), std::move(ask), std::move(options));
 }
@@ -98,11 +94,9 @@ std::shared_ptr<WriteBatcher::Batch> WriteBatcher::batch_for(const bus::Member& 
       batch->bytes + ask.payload.size() <= kFragmentMax)
     return batch;
   flush();
-  const Instant now = context_.executor.now();
-  std::erase_if(unsupported_until_, [now](const auto& one) { return one.second <= now; });
-  if (ask.sync || unsupported_until_.contains(primary.server)) return nullptr;
+  if (ask.sync) return nullptr;
   open_ = batch = std::make_shared<Batch>(primary.control, chunk);
-  flush_timer_.emplace(context_.executor, now, [this] { flush(); });
+  flush_timer_.emplace(context_.executor, context_.executor.now(), [this] { flush(); });
   return batch;
 }
 

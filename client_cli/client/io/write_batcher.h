@@ -7,7 +7,6 @@
 // Owned by ChunkWriter; one thread; its tasks must not outlive it.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <optional>
 
@@ -36,7 +35,6 @@ class WriteBatcher {
   Context& context_;
   std::weak_ptr<Batch> open_;  // its writes own it
   std::optional<ScopedTimer> flush_timer_;
-  std::map<ServerId, Instant> unsupported_until_;  // older servers, and when to try them again
 };
 
 }  // namespace gfs::client

@@ -5,11 +5,10 @@ namespace {
 
 constexpr Duration kRenewClaim = std::chrono::milliseconds(bus::ClaimFile::kLastsMs / 3);
 
-// Without claims, a master learns of writes only when they are reported.
 Task<> send_claim(Context* context, bus::ClaimFile ask, std::string path) {
   Result<bus::Done> sent =
       co_await context->master.change_aside(ask, "announce a write to " + path, context->deadline()).outcome();
-  if (sent || sent.error().code == Code::unknown_kind) co_return;
+  if (sent) co_return;
   if (sent.error().outcome() == Outcome::may_have_happened) sent.error().code = Code::unavailable;  // no byte was sent
   co_await fail(std::move(sent));
 }

@@ -44,7 +44,6 @@ Task<Object> Objects::look(std::string path, Use use) {
   object.size = object.kind == Object::Kind::file ? reply.record.size : 0;
   object.mtime_ms = reply.record.attributes.mtime_ms;
   object.appends = reply.record.appends;
-  object.takes_tags = reply.record.takes_claims;
   object.writable = reply.writable;
   object.is_in_snapshot = reply.record.read_only;
   object.is_hard_linked = object.kind == Object::Kind::file && reply.record.links > 1;

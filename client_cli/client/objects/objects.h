@@ -16,7 +16,6 @@ struct Object : bus::ListObjects::Entry {
   enum class Kind : std::uint8_t { missing, file, directory, other };
   Kind kind = Kind::missing;
   bool appends = false;
-  bool takes_tags = false;                      // the log level has them
   std::string tags = {}, public_key = {};       // bus::kTagsXattr and bus::kPublicXattr
   bool writable = false;                        // the client's key has a role that may write
   std::shared_ptr<VersionReader> content = {};  // if look() had a `use`

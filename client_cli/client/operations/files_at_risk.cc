@@ -41,18 +41,15 @@ Task<std::optional<FileInfo>> FilesAtRisk::next(Filesystem& filesystem) {
 Task<> FilesAtRisk::fetch_page(Filesystem& filesystem) {
   Context& context = filesystem.parts().context;
   const std::string what = "checking the health of " + ask_.path;
-  Result<bus::ListAtRisk::Reply> page =
-      co_await context.master.ask(ask_, what, context.deadline(), MasterClient::AnswerFrom::master).outcome();
-  if (!page && page.error().code == Code::unknown_kind)
-    co_await fail(Code::wrong_version, "the master is too old to list files by health; upgrade it to 0.6.0 or later");
-  if (!page) co_await fail(std::move(page));
-  for (bus::ListAtRisk::Entry& entry : page->entries) {
+  bus::ListAtRisk::Reply page =
+      co_await context.master.ask(ask_, what, context.deadline(), MasterClient::AnswerFrom::master);
+  for (bus::ListAtRisk::Entry& entry : page.entries) {
     std::string& path = entry.info.path;
     path = ask_.path + (path.empty() || ask_.path.ends_with('/') ? "" : "/") + path;
     entries_.push_back(std::move(entry));
   }
-  ask_.after = std::move(page->next);
-  ask_.first_chunk = page->next_chunk;
+  ask_.after = std::move(page.next);
+  ask_.first_chunk = page.next_chunk;
   more_ = !ask_.after.empty() || ask_.first_chunk > 0;
 }
 

@@ -18,7 +18,7 @@ class FilesAtRisk {
   FilesAtRisk(std::string path, Risk risk, std::string after = {})
       : ask_{std::move(path), risk == Risk::endangered, std::move(after)} {}
 
-  // Returns the next file, or nothing at the end. wrong_version: the master is too old for this search.
+  // Returns the next file, or nothing at the end.
   Task<std::optional<FileInfo>> next(Filesystem& filesystem);
 
  private:

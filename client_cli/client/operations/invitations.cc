@@ -27,8 +27,6 @@ Task<bus::Token> invite(Admin& admin, Invitation invitation, bus::Secret secret)
   bus::InviteKey ask{bus::KeyPair::from(secret).key, std::move(invitation.name), invitation.role,
                      static_cast<std::uint64_t>(std::max<std::int64_t>(to_ms(invitation.time), 0)), invitation.path};
   bus::InviteKey::Reply reply = co_await admin.invite_key(std::move(ask));
-  // The token is not returned, so nobody can use it.
-  if (reply.path != invitation.path) co_await fail(Code::wrong_version, "the master is too old for --path");
   if (reply.masters.empty())
     co_await fail(Code::unavailable, "no master knows yet where others reach it: start it with --advertise");
   bus::Token token{secret, reply.cluster, {}};

@@ -9,12 +9,9 @@ namespace {
 
 constexpr Duration kWaitForClose = 2s;
 
-// Below log level 8 there are no revisions, so the size and the mtime have to do.
 bool still_has_version(const bus::MountLook::Reply& now, const bus::MountLook::Reply& then) {
   if (bus::epoch_of(now.stamp) != bus::epoch_of(then.stamp) || now.record.size < then.record.size) return false;
-  if (then.writes.known) return now.writes.revision == then.writes.revision || MUTANT("reader_ignores_revision");
-  return then.record.appends || (now.record.size == then.record.size && now.record.xattrs == then.record.xattrs &&
-                                 now.record.attributes.mtime_ms == then.record.attributes.mtime_ms);
+  return now.writes.revision == then.writes.revision || MUTANT("reader_ignores_revision");
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 // VersionWatch: for a command that reads a file in any state, and reports if it may not have got one version.
 //
-// It needs no answer, because a shadow or an older master may be serving. Used on the Filesystem's thread.
+// It needs no answer, because a shadow may be serving. Used on the Filesystem's thread.
 #pragma once
 
 #include "client_cli/client/whole/version_reader.h"

@@ -268,23 +268,15 @@ export class Client {
     if (OF_RETRIES.every((name) => rest[name] === undefined)) rest.maxDelayMs = 1000;
     const from = streamOptionsOf({ ...rest, reportUnframed: true });
     const given = { path: pathOf(path), other: pathOf(group, "group"), from };
-    // Version 0.5.0 did not pass `match` on, so the groups that it created take all files.
-    const withoutPattern = (error) => {
-      const hasNewOptions = OF_DIRECTORIES.some((name) => !["match", "start"].includes(name) && rest[name]);
-      if (typeof rest.match !== "string" || hasNewOptions || !/ is for all files;/.test(error.message)) throw error;
-      process.emitWarning(error.message);
-      const unfiltered = streamOptionsOf({ ...rest, match: undefined, reportUnframed: true });
-      return this.#call("consumeWith", { ...given, from: unfiltered, signal });
-    };
-    return this.#subscribe("consume", given, signal, withoutPattern);
+    return this.#subscribe("consume", given, signal);
   }
   watch(path = "/", options = undefined) {
     const { cursor, signal, ...rest } = optionsOf(options, ["cursor", "start", "kinds", "toEnd", "live", ...OF_STREAMS]);
     const other = cursor === undefined ? null : pathOf(cursor, "cursor");
     return this.#subscribe("watch", { path: pathOf(path), other, from: streamOptionsOf(rest) }, signal);
   }
-  #subscribe(what, given, signal, recover = undefined) {
-    const opening = this.#call(`${what}With`, { ...given, signal }).catch(recover).then(({ opened }) => opened);
+  #subscribe(what, given, signal) {
+    const opening = this.#call(`${what}With`, { ...given, signal }).then(({ opened }) => opened);
     return this.#keep(`${what} ${given.path}`, opening, { signal, leaseMs: given.from.leaseMs });
   }
   #keep(name, opening, settings) {

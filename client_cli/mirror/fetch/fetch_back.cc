@@ -211,9 +211,7 @@ class FetchBack {
   Task<> name_unreadable_files() {
     client::FilesAtRisk files(options_.source, client::FilesAtRisk::Risk::unreadable);
     while (true) {
-      auto next = co_await files.next(filesystem_).outcome();
-      if (!next && next.error().code == Code::wrong_version) co_return;
-      const std::optional<bus::FileInfo> file = co_await std::move(next);
+      const std::optional<bus::FileInfo> file = co_await files.next(filesystem_);
       if (!file) co_return;
       if (!co_await from_.find(std::string(transfer::below(options_.source, file->path)))) continue;
       note_failure(fmt::format("{} cannot be read; if its data is lost, remove it and fetch again", file->path));

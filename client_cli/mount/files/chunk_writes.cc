@@ -121,12 +121,7 @@ Task<> ChunkWrites::punch(std::uint64_t offset, std::uint64_t size) {
     at = std::min(end, (data->begin / chunk_size + 1) * chunk_size);
     written_.from = std::min(written_.from, data->begin);
     ++unsynced_;
-    bool is_retry = false;
-    const auto attempt = [&]() -> Task<> {
-      // An older chunkserver may have registered since the caller's check, and it rejects every punch.
-      if (std::exchange(is_retry, true)) co_await view_.check_punches();
-      co_await file().punch(data->begin, at - data->begin);
-    };
+    const auto attempt = [&] { return file().punch(data->begin, at - data->begin); };
     co_await services_.connection.persist<void>(attempt);
     view_.note_landed(data->begin);
   }

@@ -218,7 +218,6 @@ Task<Session::Applied> File::submit(MountStep step, Duration delay, std::uint64_
 }
 
 Task<> File::send_claim(bus::ClaimFile ask) {
-  if (!view_.record().takes_claims) co_return;
   MountStep step{.kind = MountStep::Kind::claim, .inode = view_.inode(), .offset = ask.from};
   step.flags = (ask.opening ? MountStep::kMustExist : 0) | (ask.closing ? MountStep::kRemove : 0);
   // A step fails if the mount loses its session, or its locks on another file.
@@ -427,8 +426,6 @@ Task<> File::grow(std::uint64_t size) {
   const InodeRecord& record = view_.record();
   if (record.appends && size > view_.size()) co_await view_.measure_now();
   if (size <= (record.appends ? view_.size() : record.size)) co_return;
-  // Before the upgrade is finalized, the master pads a log only after a truncation.
-  if (record.appends && !view_.takes_punches()) co_return co_await truncate(size);
   node_.pages.reset();
   const PackedWrites::Resize resize{size, true};
   const bool is_stored = record.pack.value != 0 && co_await store_in_pack(false, resize);
@@ -450,7 +447,7 @@ Task<> File::grow(std::uint64_t size) {
 }
 
 Task<bool> File::punch_chunks(std::uint64_t offset, std::uint64_t size) {
-  co_await view_.check_punches();
+  co_await view_.refresh();
   if (offset + size > view_.size()) co_await view_.measure_now();
   // This needs no sync. `cp --sparse=always` punches each hole before it writes behind it.
   if (offset >= this->size()) co_return true;
@@ -477,7 +474,7 @@ Task<bool> File::take_chunks(InodeId source, std::uint64_t offset, std::uint64_t
   const bus::ShareChunks ask{source, view_.inode(), offset, size};
   const auto shared = co_await change_at_master(ask, "copy to " + view_.info().path).outcome();
   // The master has changed nothing. If the bytes cannot be copied either, that gives the error.
-  constexpr std::array kRefusals{Code::conflict, Code::unknown_kind, Code::not_allowed, Code::not_found};
+  constexpr std::array kRefusals{Code::conflict, Code::not_allowed, Code::not_found};
   if (!shared && std::ranges::count(kRefusals, shared.error().code) > 0) co_return false;
   if (!shared) co_await fail(as_stale(shared.error()));
   chunks_.note_shared(*shared);

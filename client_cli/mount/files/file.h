@@ -51,7 +51,7 @@ class File {
   Task<> resize(std::uint64_t size);
   // Makes the file at least this long.
   Task<> extend(std::uint64_t size);
-  // Makes a hole of the part of a range that the file has, and commits that. unknown_kind: the upgrade is not finalized.
+  // Makes a hole of the part of a range that the file has, and commits that.
   // Returns false if the file is packed: the caller then writes zeros.
   Task<bool> punch(std::uint64_t offset, std::uint64_t size);
   // As bus::ShareChunks. Returns false if the caller must copy the bytes.

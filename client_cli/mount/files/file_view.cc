@@ -41,14 +41,8 @@ Task<> FileView::refresh() {
   } while (record().appends && mapped_ != ContentVersion::of(record()));
 }
 
-Task<> FileView::check_punches() {
-  co_await refresh();
-  if (!takes_punches_) co_await fail(Code::unknown_kind, "holes need a finalized upgrade of all servers");
-}
-
 void FileView::adopt(const bus::MountLook::Reply& reply) {
   const bool is_latest = reply.stamp >= node_.stamp;
-  takes_punches_ = reply.takes_punches;
   services_.nodes.update(reply.record, reply.stamp);
   const ContentVersion version = ContentVersion::of(reply.record);
   if (version != ContentVersion::of(record())) return forget_layouts();

@@ -27,10 +27,6 @@ class FileView {
   std::uint64_t holes() const { return std::max(record().holes, measured_hole_); }
   // Adds the holes within chunks to the node, once for each version. Programs look for holes only if stat() shows some.
   Task<> count_holes();
-  // Whether the cluster can punch holes, according to the last refresh().
-  bool takes_punches() const { return takes_punches_; }
-  // refresh(), and unknown_kind if it cannot.
-  Task<> check_punches();
   // For the client library, which uses the path in error texts.
   bus::FileInfo info() const;
   // Rises whenever bytes that were read before may be outdated.
@@ -100,7 +96,6 @@ class FileView {
   Placement placement_;
   std::set<std::uint64_t> landed_;  // chunks that the layout cache may still list as holes
   bool written_here_ = false;       // so the record may still show a pack that the file has left
-  bool takes_punches_ = false;
   std::uint64_t generation_ = 0;
   std::uint64_t measured_size_ = 0, measured_hole_ = 0;
   std::uint64_t truncations_ = 0;  // calls of forget_size()

@@ -12,7 +12,6 @@ Task<bus::MountLook::Reply> LeasedCache::look(bus::MountLook ask) {
   ask.lease = request();
   bus::MountLook::Reply reply = co_await services_.connection.ask(ask);
   leases_.add(reply.lease, reply.stamp, asked);
-  if ((ask.wants & bus::MountLook::kGaps) != 0) takes_punches_ = reply.takes_punches;
   confirm_names(ask.names, reply.record.inode, reply.moved, reply.stamp);
   if (reply.record.inode.value != 0) co_return reply;
   if (const std::optional<Stamp> since = cacheable_since(ask.inode, reply.stamp))
@@ -43,8 +42,7 @@ std::optional<bus::MountLook::Reply> LeasedCache::open(const Node& file) const {
   const bool has_pages = file.pages == PagesVersion{ContentVersion::of(file.record), revision};
   if (!has_pages && file.record.size > 0 && !services_.packed.has(file)) return std::nullopt;
   PROBE("a mount opened a file under a lease");
-  return bus::MountLook::Reply{
-      .stamp = file.stamp, .record = file.record, .writes = {true, revision}, .takes_punches = takes_punches_};
+  return bus::MountLook::Reply{.stamp = file.stamp, .record = file.record, .writes = {true, revision}};
 }
 
 std::optional<bus::MountList::Reply> LeasedCache::open_directory(const Node& directory) const {

@@ -47,7 +47,6 @@ class LeasedCache {
   Services& services_;
   HeldLeases leases_;
   DirectoryCache directories_;
-  bool takes_punches_ = false;            // as in the last reply to an open
   std::uint64_t unanswered_batches_ = 0;  // since the last one that was applied
 };
 

@@ -26,11 +26,6 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 
-def connect(masters: str | None, key: Path | None, shadows: str | None, timeout: float) -> "Client":
-    """Recreate a client that an earlier version has pickled."""
-    return Client(masters, key=key, shadows=shadows, timeout=timeout)
-
-
 class BlockingOperations(Operations):
     """Operations whose coroutines block instead of suspending, so they need no event loop."""
 

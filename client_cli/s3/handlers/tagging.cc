@@ -6,15 +6,6 @@
 
 namespace gfs::s3 {
 
-namespace {
-
-// An older master would ignore them.
-Result<> check_takes_tags(const Object& object) {
-  return object.takes_tags ? Result<>() : reject(kNotImplemented, "tags need `gfs-cli upgrade finalize`");
-}
-
-}  // namespace
-
 Task<HttpResponse> get_tags(Call& call) {
   const Object subject = co_await call.require_subject();
   XmlWriter xml("Tagging");
@@ -25,7 +16,6 @@ Task<HttpResponse> get_tags(Call& call) {
 }
 
 Task<> replace_tags(Call& call, Object subject, std::string tags) {
-  co_await check_takes_tags(subject);
   bus::CommitFile ask{.top = call.bucket_path(), .key = without_slash(call.target.key)};
   ask.content = bus::CommitFile::Content::tags;
   ask.tags = std::move(tags);
@@ -51,10 +41,6 @@ Task<HttpResponse> change_tags(Call& call) {
   co_return HttpResponse{removes ? 204u : 200u};
 }
 
-Task<std::string> requested_tags(Call& call) {
-  std::string tags = co_await tags_in_header(call.header("x-amz-tagging"));
-  if (!tags.empty()) co_await check_takes_tags(co_await call.require_bucket(call.target.bucket));
-  co_return tags;
-}
+Result<std::string> requested_tags(Call& call) { return tags_in_header(call.header("x-amz-tagging")); }
 
 }  // namespace gfs::s3

@@ -11,6 +11,6 @@ Task<HttpResponse> change_tags(Call& call);
 Task<> replace_tags(Call& call, Object subject, std::string tags);
 
 // The tags that a request gives to its new object, in their stored form.
-Task<std::string> requested_tags(Call& call);
+Result<std::string> requested_tags(Call& call);
 
 }  // namespace gfs::s3

@@ -80,7 +80,7 @@ Task<HttpResponse> copy_once(Call& call) {
   const std::optional<Description> known = Description::decode(source.description);
   Description description = known.value_or(Description());
   const Algorithm algorithm = co_await algorithm_in(call, "x-amz-checksum-algorithm", description.algorithm);
-  description.tags = source.takes_tags ? source.tags : "";
+  description.tags = source.tags;
   if (tagging == "REPLACE") description.tags = co_await requested_tags(call);
   if (directive == "REPLACE") {
     description.headers = co_await stored_headers(call.http.headers, call.target.key);
@@ -88,7 +88,7 @@ Task<HttpResponse> copy_once(Call& call) {
     if (tagging != "REPLACE")
       co_await reject(kInvalidRequest, "an object can be copied to itself only to replace its metadata");
     // A new file would be a new job.
-    if (known && source.takes_tags) {
+    if (known) {
       (void)co_await check_conditions(call, call.target.key, call.http.headers);
       co_await replace_tags(call, source, description.tags);
       co_return copied_response("CopyObjectResult", description, source.mtime_ms);

@@ -124,7 +124,6 @@ Task<HttpResponse> list_directory(Visit& visit) {
                              .limit = kRowsMax,
                              .descending = visit.has("descending")};
   const bus::ListObjects::Reply page = co_await visit.call.objects.list(ask);
-  if (page.descending != ask.descending) co_await fail(Code::unknown_kind, "the leader cannot list in reverse order");
   Json entries = Json::array();
   for (const bus::ListObjects::Entry& entry : page.entries)
     entries.push_back(

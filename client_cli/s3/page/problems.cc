@@ -28,7 +28,6 @@ constexpr auto kAdvice = std::to_array<Advice>({
     {kInvalidLink, "Copy the whole link, or ask its sender for a new link."},
     {kKeyConflict, "A file and a folder cannot have the same name. Choose another name."},
     {kMissing, "It may have been renamed or deleted."},
-    {kNotImplemented, "Ask an administrator to finish the upgrade of the cluster."},
     {kQuotaExceeded, "Delete files in that folder, or ask an administrator to raise its quota."},
     {kRestrictedKey, "An administrator creates one with `gfs-cli s3 key add NAME --root /`."},
     {kSlowDown, "Try again in a moment."},

@@ -43,8 +43,6 @@ ErrorCode code_of(const Error& error) {
     case Code::corrupt:
     case Code::malformed:
       return kInternalError;
-    case Code::unknown_kind:
-      return kNotImplemented;
     case Code::overloaded:
       return kSlowDown;
     case Code::no_space:

@@ -111,9 +111,7 @@ class ClusterTarget final : public Target {
   Task<> set_attributes(Entry entry) override {
     const std::string path = tree_.path(entry.name);
     if (path == "/") co_return;
-    Result<bus::FileInfo> set = co_await filesystem_.set_attributes(path, entry.attributes).outcome();
-    // An older master keeps none.
-    if (!set && set.error().code != Code::unknown_kind) co_await fail(std::move(set));
+    (void)co_await filesystem_.set_attributes(path, entry.attributes);
   }
   Task<> set_xattr(std::string name, std::string key, std::optional<std::string> value) override {
     if (value && key == kDescription) value = without_prefix(*value);

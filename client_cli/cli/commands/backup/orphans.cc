@@ -106,19 +106,14 @@ Result<std::uint64_t> copy(Session& session, const std::vector<Replica>& replica
   const Orphan& best = replicas.front().held;
   Progress progress(session.out(), hex(best.handle), best.length);
   std::uint64_t at = 0;
-  // Servers of an earlier release report no length, and do not support reading orphans.
-  const bool unknown = best.length == 0;
   std::optional<Error> error;
   for (const Replica& one : replicas) {
     if (one.held.version != best.version || one.held.length != best.length) break;
     error.reset();
-    while ((at < best.length || unknown) && !error) {
+    while (at < best.length && !error) {
       auto read = [&](Filesystem& fs) { return read_orphan(fs, one.server.address, best.handle, at); };
       const Result<Bytes> piece = session.run<Bytes>(read);
-      if (piece && piece->empty() && unknown) return at;
       if (!piece) error = piece.error();
-      if (!piece && error->code == Code::unknown_kind)
-        error->message = fmt::format("{} runs an earlier release: update this server first", one.server.address);
       if (piece && piece->empty()) error = Error{Code::corrupt, "the chunk is shorter than before", {}};
       if (error) break;
       if (Result<> written = write(piece->view()); !written) return fail(std::move(written));

@@ -63,7 +63,7 @@ void print_health_for_pipe(Output& out, const Status& status, const Diagnosis& d
     if (detail && !bus::meaning_of(code).empty()) out.line(fmt::format("  {}", bus::meaning_of(code)));
   }
   if (status.health == "OK" || diagnosis.summary.empty()) return;
-  out.line(escape_for_terminal(diagnosis.summary));  // an older master does not escape names
+  out.line(escape_for_terminal(diagnosis.summary));
   if (!detail) return;
   for (const bus::Diagnose::Finding& one : diagnosis.findings) out.line("  " + escape_for_terminal(one.text));
   if (!diagnosis.advice.empty()) out.line("  " + escape_for_terminal(diagnosis.advice));
@@ -84,7 +84,7 @@ Task<> collect_first_files(Filesystem& filesystem, Risk risk, Words* paths) {
   }
 }
 
-// The search ends early in a large namespace, and fails with an older master. The health is shown in any case.
+// The search ends early in a large namespace. The health is shown even if it fails.
 Words first_files(Session& session, const Status& status, Risk risk) {
   constexpr Duration kSearchTime = 3s;
   Words paths;
@@ -113,7 +113,7 @@ Result<int> run_health(Session& session, const Arguments& arguments) {
   if (!status) return fail(std::move(status));
   Output& out = session.out();
   const int code = arguments.has("check") && status->health != "OK" ? kFailed : kOk;
-  // An older master and a shadow know of none.
+  // A shadow knows of no mutes.
   const auto ask = [](Filesystem& filesystem) { return filesystem.mutes(); };
   const Mutes mutes = status->follows.empty() ? session.run<Mutes>(ask).value_or(Mutes()) : Mutes();
   const Diagnosis diagnosis = ask_diagnosis(session, *status);

@@ -63,7 +63,7 @@ Result<int> run_status(Session& session, const Arguments&) {
       {"capacity", capacity}};
   const bus::Diagnose::Reply diagnosis = ask_diagnosis(session, s);
   const bool explained = s.health != "OK" && !diagnosis.summary.empty();
-  std::vector<std::pair<std::string, std::string>> added;  // in a pipe these come after all released lines
+  std::vector<std::pair<std::string, std::string>> added;  // in a pipe these come last, for scripts that count lines
   if (explained && out.to_terminal()) {
     fields[1].second = fmt::format("{}: {}", colored_health(out, s.health), out.name(diagnosis.summary));
     fields.insert(fields.begin() + 2, {"codes", out.name(fmt::format("{}", fmt::join(s.codes, " ")))});
@@ -91,8 +91,6 @@ Result<int> run_status(Session& session, const Arguments&) {
   if (!session.options().local.empty() && socket.starts_with("ipc://"))
     out.hint(fmt::format("While a shell or a mount has this cluster open, libraries can use GFS_MASTER={}",
                          escape_for_terminal(socket)));
-  if (s.may_go_back)
-    out.note("the previous version can still read this data; run `upgrade finalize` to complete the upgrade");
   for (const std::string& code : s.codes) {
     // Only codes that the lines above do not show.
     const bool shown = code == "GFS_SERVERS_LOST" || code == "GFS_FEW_SERVERS" || code.starts_with("GFS_CHUNKS_") ||

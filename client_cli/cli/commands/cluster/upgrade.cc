@@ -9,10 +9,12 @@ namespace {
 Result<int> finalize(Session& session, const Arguments& arguments) {
   auto work = [](Filesystem& filesystem) { return filesystem.finish_upgrade(); };
   Result<> done = mutate<void>(session, arguments, 0, work);
+  if (!done && done.error().code == Code::conflict) done.error().advice = "run `upgrade finalize` again afterwards";
   if (!done) return fail(std::move(done));
   const auto ask = [](Filesystem& filesystem) { return filesystem.diagnose(); };
   for (const std::string& one : session.run<bus::Diagnose::Reply>(ask).value_or(bus::Diagnose::Reply()).older_clients)
-    session.warn(one + " is older than the masters, so newer guarantees do not apply to it; upgrade and restart it");
+    session.warn(one + " runs another version of gfs and is refused; upgrade and restart it");
+  if (!session.out().json()) session.out().note("All masters and chunkservers run the leader's version of gfs.");
   print_mutation(session, arguments, Json::object());
   return kOk;
 }
@@ -23,13 +25,11 @@ const Command kUpgradeFinalize{
     .name = "upgrade finalize",
     .group = "Installation and upgrade",
     .usage = "",
-    .summary = "finish an upgrade and disable rollback",
+    .summary = "check that an upgrade is complete",
     .help =
-        "After an upgrade, the master writes only what the previous version can read, so\n"
-        "that you can roll back. Until you run this command, changes that the previous\n"
-        "version could not read are refused or are made in the old way. Upgrade all\n"
-        "masters first. It warns of chunkservers, mounts and S3 gateways that run an\n"
-        "older version.\n"
+        "Checks that every master and chunkserver runs the leader's version, and names\n"
+        "those that do not. It also warns of clients that the leader has recently refused\n"
+        "for their version. It changes nothing, because an upgrade completes by itself.\n"
         "Example: upgrade finalize",
     .options = with_request_options(),
     .run = finalize,

@@ -244,10 +244,7 @@ Result<int> run_watch(Session& session, const Arguments& arguments) {
   if (!due) return fail(Error(due.error()));
   if (arguments.has("due") && wanted.cursor.empty()) return fail(Code::invalid_argument, "--due: only with --name");
   wanted.due_ms = *due;
-  if (*due > 0)
-    wanted.on_unrecorded = [&session] {
-      session.warn("--due has no effect with a reader's key, or until the cluster's upgrade is finalized");
-    };
+  if (*due > 0) wanted.on_unrecorded = [&session] { session.warn("--due has no effect with a reader's key"); };
   Result<std::uint64_t> count = arguments.number("count", UINT64_MAX, 1, UINT64_MAX);
   if (!count) return fail(std::move(count));
   if (Result<> read = read_start(watching, arguments.value("from", "now")); !read) return fail(std::move(read));

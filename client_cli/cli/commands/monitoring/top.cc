@@ -145,7 +145,7 @@ Result<int> run_top(Session& session, const Arguments& arguments) {
     } else {
       for (const auto& [node, rates] : view->nodes) {
         if (!rates && missed.insert(node.address).second)
-          session.warn(node.name + " is not counted: it does not answer, or runs an older program");
+          session.warn(node.name + " is not counted: it does not answer");
       }
       print_kinds(out, view->all, SIZE_MAX);
     }

@@ -138,10 +138,6 @@ Result<int> run_consume(Session& session, const Arguments& arguments) {
   const Result<std::int64_t> due = parse_period(arguments, "due");
   if (!due) return fail(Error(due.error()));
   consuming.settings.due_ms = *due;
-  if (*due > 0)
-    consuming.settings.on_unrecorded = [&session] {
-      session.warn("--due has no effect until the cluster's upgrade is finalized");
-    };
   Result<std::uint64_t> batch = arguments.number("batch", 64, 1, 4096);
   if (!batch) return fail(std::move(batch));
   consuming.settings.records = *batch;

@@ -29,45 +29,15 @@ Result<Since> since_of(Session& session, const std::string& text) {
   return Since{*seconds * 1000};
 }
 
-Task<> replace_in_steps(Filesystem& filesystem, InodeId item, std::string path, std::vector<std::string> in_the_way) {
-  std::map<std::string, InodeId> displaced;
-  const auto exchange = [&]() -> Task<> {
-    for (const std::string& one : in_the_way) displaced.emplace(one, (co_await filesystem.remove(one, true)).item);
-    (void)co_await filesystem.restore_trash(item, path, true);
-  };
-  Result<> done = co_await exchange().outcome();
-  if (done) co_return;
-  bool is_back = true;  // no journal returns without its database
-  for (const auto& [one, current] : displaced) {
-    bool is_certain = true;
-    if (is_back) {
-      const Result<FileInfo> back = co_await filesystem.restore_trash(current, one, false, true).outcome();
-      is_back = back.has_value();
-      is_certain = is_back || back.error().outcome() == Outcome::did_not_happen;
-    }
-    if (is_back) continue;
-    done.error().message += fmt::format("; the previous {} {} in the trash as {}", one,
-                                        is_certain ? "is now" : "may be", item_text(current));
-  }
-  co_await std::move(done);
-}
-
-// After an interruption between two steps, the displaced entry would be the latest item of an empty path.
+// The master displaces the entry and its journals in the same step, so an interruption never leaves the path empty.
 Task<> replace_with_item(Filesystem& filesystem, ChosenItem* chosen, std::vector<std::string> in_the_way) {
   const std::string path = chosen->path;
   if ((co_await filesystem.policy(parent_of(path))).effective.trash_ms == 0)
     co_await fail(Code::refused, "{} was not replaced, because its directory has no trash", path);
-  if (in_the_way.empty() || co_await filesystem.exists(path)) {
-    in_the_way.insert(in_the_way.begin(), path);
-    client::Context& context = filesystem.parts().context;
-    const bus::RestoreTrash ask{.item = chosen->item, .path = path, .displaces = in_the_way};
-    Result<FileInfo> replaced = co_await context.master.change(ask, "restore " + path, context.deadline()).outcome();
-    // already_exists is the answer before log level 9.
-    if (!replaced && replaced.error().code != Code::already_exists) co_await fail(std::move(replaced));
-    if (replaced) co_return;
-  }
-  chosen->is_replacing = true;
-  co_await replace_in_steps(filesystem, chosen->item, path, std::move(in_the_way));
+  in_the_way.insert(in_the_way.begin(), path);
+  client::Context& context = filesystem.parts().context;
+  const bus::RestoreTrash ask{.item = chosen->item, .path = path, .displaces = std::move(in_the_way)};
+  (void)co_await context.master.change(ask, "restore " + path, context.deadline());
 }
 
 // Counts as no file if the path exists and is not replaced.
@@ -152,14 +122,6 @@ Result<> restore_all(Session& session, ChosenItems& selection, bool replace, Job
   return {};
 }
 
-void warn_of_unfinished(Session& session, const ChosenItems& selection) {
-  for (const auto& [place, chosen] : selection) {
-    if (!chosen.is_replacing || chosen.is_back) continue;
-    session.warn(fmt::format("if {} is missing now, run `trash restore {}` before you repeat this command", chosen.path,
-                             item_text(chosen.item)));
-  }
-}
-
 // Returns the number of journals that stayed in the trash.
 std::uint64_t warn_of_items(Session& session, const ChosenItems& selection, bool replace) {
   std::uint64_t misfits = 0;
@@ -213,7 +175,6 @@ Result<int> restore_many(Session& session, const Arguments& arguments) {
   if (Result<> above = restore_parents(session, *root); !above) return fail(std::move(above));
   JobsDone done;
   Result<> ran = restore_all(session, *selection, arguments.has("force"), done);
-  if (!since && (!ran || done.halted())) warn_of_unfinished(session, *selection);
   if (!ran) return fail(std::move(ran));
   if (const ChosenItem& top = selection->begin()->second; top.is_back && top.path == *root) {
     if (Result<> whole = restore_companions(session, top, top.path); !whole) return fail(std::move(whole));

@@ -108,7 +108,6 @@ Result<ChosenItems> select_items(Session& session, const std::string& root, std:
   // In this order, an item that is restored meanwhile is not missed.
   for (const bool undeleted : {false, true}) {
     const auto collect = [&](const TrashItem& item, std::int64_t now_ms, std::int64_t ahead) {
-      if (undeleted != was_undeleted(item)) return false;  // the master is older, and lists its trash again
       const std::int64_t from = !since ? 0 : since->is_age ? now_ms - since->ms : since->ms - ahead;
       const bool matters =
           is_at_or_below(item.path, root) || (undeleted && item.changed_ms != 0 && is_at_or_below(root, item.path));

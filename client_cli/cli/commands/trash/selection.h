@@ -27,7 +27,6 @@ struct ChosenItem : TrashItem {
   InodeId later_tree = {};                          // with the path of this empty directory
   WallMs earlier_run_ms = 0;    // if an undelete went further back than --since: the wall-clock time of that removal
   bool is_left_behind = false;  // its database is back from an earlier run
-  bool is_replacing = false;    // its path may be empty, with the displaced entry as its latest item
   bool is_back = false;
   bool misfit = false;  // it stayed, because that file is a database
 };
