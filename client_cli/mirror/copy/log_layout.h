@@ -32,7 +32,4 @@ inline constexpr std::uint64_t kLogTail = 4096;
 // Whether the target's file `name` is a beginning of the log. Only both ends are compared, unless `thorough`.
 Task<bool> is_start_of(Target& target, std::string name, ClusterFile& log, LogLayout layout, bool thorough);
 
-// Replaces a copy that has the gaps of its log as zeros, as 0.4.0 made it, with one that has the gapless layout.
-Task<> remove_gaps(Context& context, Staging& staging, Entry copy, std::uint64_t begin, LogLayout layout);
-
 }  // namespace gfs::mirror

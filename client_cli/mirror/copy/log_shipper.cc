@@ -8,6 +8,7 @@
 #include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/whole/version_reader.h"
+#include "client_cli/mirror/migration/log_gaps.h"
 
 namespace gfs::mirror {
 
