@@ -128,7 +128,7 @@ TEST(Codec, UnknownKeysAreIgnored) {
   });
 }
 
-// A message of an older node, without any field.
+// A client may leave out any field.
 TEST(Codec, MissingKeysKeepTheirDefaults) {
   each_example_message([]<class M>(const std::string& name, const M&) {
     SCOPED_TRACE(name);

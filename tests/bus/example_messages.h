@@ -77,7 +77,8 @@ void each_example_message(Visit&& visit) {
   const ChunkLayout layout{1, handle, version, {member}, server, true, 5000};
   const ReplicaState state{version, serial, 5000, true, 0xdeadbeef, true, true};
 
-  visit("envelope.request", Envelope{.cluster = cluster,
+  visit("envelope.request", Envelope{.v = kPublicProtocol,
+                                     .cluster = cluster,
                                      .type = MessageType::request,
                                      .role = kClient,
                                      .kind = "master.stat",
@@ -85,7 +86,8 @@ void each_example_message(Visit&& visit) {
                                      .request = request,
                                      .deadline_ms = 5000,
                                      .trace = "t"});
-  visit("envelope.reply", Envelope{.cluster = cluster,
+  visit("envelope.reply", Envelope{.v = kPublicProtocol,
+                                   .cluster = cluster,
                                    .type = MessageType::reply,
                                    .role = kMaster,
                                    .id = 300,
@@ -196,7 +198,7 @@ void each_example_message(Visit&& visit) {
                                       progress,
                                       1767225600456});
   visit("server.heartbeat.reply",
-        Heartbeat::Reply{false, 1, 200, 1767225600123, 2, 0xfeedbeef, "10.0.0.1", {"tcp://127.0.0.1:7500"}, 7});
+        Heartbeat::Reply{false, 1, 200, 1767225600123, 2, 0xfeedbeef, "10.0.0.1", {"tcp://127.0.0.1:7500"}});
   visit(
       "server.report_chunks",
       ReportChunks{
@@ -335,9 +337,13 @@ void each_example_message(Visit&& visit) {
   visit("log.ship.reply", ShipLog::Reply{1, 1, 3, 43, 42, 12, true, {100, 0}, {}, 300});
   visit("checkpoint.fetch", FetchCheckpoint{41, 524288});
   visit("checkpoint.fetch.reply", FetchCheckpoint::Reply{1, 41, 1000000, {}});
-  visit("envelope.reply_of_a_shadow",
-        Envelope{
-            .cluster = cluster, .type = MessageType::reply, .role = kShadow, .id = 7, .index = 42, .behind_ms = 120});
+  visit("envelope.reply_of_a_shadow", Envelope{.v = kPublicProtocol,
+                                               .cluster = cluster,
+                                               .type = MessageType::reply,
+                                               .role = kShadow,
+                                               .id = 7,
+                                               .index = 42,
+                                               .behind_ms = 120});
   visit("server.list_held", ListHeld{handle, 1000});
   visit("server.list_held.reply", ListHeld::Reply{{ListHeld::Held{handle, version, Version{4}, 4096}}, false, 60000});
   visit("server.collect_chunks",
@@ -549,7 +555,9 @@ void each_example_message(Visit&& visit) {
   visit("group.list.reply", ListGroups::Reply{{ListGroups::Group{inode, "/a/b", "workers", 8192, 2}}});
   visit("group.remove", RemoveGroup{inode, "workers"});
   visit("server.probe_address.reply", ProbeAddress::Reply{server});
-  visit("envelope.order", Envelope{.cluster = cluster, .role = kChunkserver, .kind = "replica.apply", .to = server});
+  visit(
+      "envelope.order",
+      Envelope{.v = kPublicProtocol, .cluster = cluster, .role = kChunkserver, .kind = "replica.apply", .to = server});
   visit("master.directory_fault", ReportDirectoryFault{"00000000000000a1", "vote is missing", true, true});
   visit("server.check_new", CheckNewServer{"tcp://127.0.0.1:7510"});
   visit("server.log_seen", AskLogSeen{"gfs-master 0.1.0", "tcp://127.0.0.1:7500"});
@@ -604,7 +612,7 @@ void each_example_message(Visit&& visit) {
         AttendMaster{RegisterServer{.server = server, .session = session}, Heartbeat{.server = server}});
   visit("server.attend.reply", AttendMaster::Reply{{"tcp://127.0.0.1:7500"}});
   visit("server.leader_changed", LeaderChanged{1, 2});
-  visit("envelope.seeks", Envelope{.cluster = cluster, .kind = "master.stat", .seeks = true});
+  visit("envelope.seeks", Envelope{.v = kPublicProtocol, .cluster = cluster, .kind = "master.stat", .seeks = true});
   visit("events.fetch", FetchEvents{EventPosition{1, 905, 2}});
   visit("events.fetch.reply", FetchEvents::Reply{EventPosition{1, 910, EventPosition::kWhole}, Bytes::of("block")});
 

@@ -1,17 +1,15 @@
-// The bytes of every message and of the envelope in protocol version 1: tests/bus/golden/v1/<name>.hex. As long as they
-// do not change, old and new nodes understand each other.
+// The bytes of every message and of the envelope: tests/bus/golden/v1/<name>.hex. They are the test vectors of
+// docs/reference/protocol.md, and make every change of an encoding visible in a diff.
 //
-// GFS_REWRITE_GOLDEN=1 writes the bytes of new messages, and the seeds of the codec's fuzz target
-// (tests/fuzz/corpus/codec). Released bytes (tests/compat/golden.sha256) are never rewritten: a message that gets a new
-// field gets another file, <name>.2.hex. Messages are encoded as in the newest file, and the bytes of all files decode.
+// GFS_REWRITE_GOLDEN=1 writes them, and the seeds of the codec's fuzz target (tests/fuzz/corpus/codec).
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <sstream>
 #include <string>
-#include <vector>
 
 #include "bus/codec/codec.h"
 #include "tests/bus/example_messages.h"
@@ -21,7 +19,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const fs::path kGolden = fs::path(GFS_SOURCE_DIR) / "tests/bus/golden" / fmt::format("v{}", kProtocolVersion);
+const fs::path kGolden = fs::path(GFS_SOURCE_DIR) / "tests/bus/golden" / fmt::format("v{}", kPublicProtocol);
 const fs::path kCorpus = fs::path(GFS_SOURCE_DIR) / "tests/fuzz/corpus/codec";
 
 // 16 bytes a line, in hex, and as text where they are printable.
@@ -61,47 +59,27 @@ void write(const fs::path& path, std::string_view content) {
 
 bool rewriting() { return std::getenv("GFS_REWRITE_GOLDEN") != nullptr; }
 
-// Oldest first; the first one need not exist.
-std::vector<fs::path> golden_files(const std::string& name) {
-  std::vector<fs::path> files{kGolden / (name + ".hex")};
-  for (int i = 2; fs::exists(kGolden / fmt::format("{}.{}.hex", name, i)); ++i)
-    files.push_back(kGolden / fmt::format("{}.{}.hex", name, i));
-  return files;
-}
-
-// Where the changed bytes of a message are written: the newest file, or the one after it if that was released.
-fs::path writable_file(const std::string& name) {
-  const std::vector<fs::path> files = golden_files(name);
-  const std::string released = read(fs::path(GFS_SOURCE_DIR) / "tests/compat/golden.sha256");
-  if (!released.contains("/" + files.back().filename().string() + "\n")) return files.back();
-  return kGolden / fmt::format("{}.{}.hex", name, files.size() + 1);
-}
+fs::path golden_file(const std::string& name) { return kGolden / (name + ".hex"); }
 
 TEST(Golden, EveryMessageHasItsBytes) {
-  std::size_t count = 0;
+  std::ptrdiff_t count = 0;
   each_example_message([&]<class M>(const std::string& name, const M& message) {
     SCOPED_TRACE(name);
     const std::string bytes = dump(encode(message).view());
-    if (rewriting() && read(golden_files(name).back()) != bytes) write(writable_file(name), bytes);
-    const std::vector<fs::path> files = golden_files(name);
-    count += files.size();
-    ASSERT_TRUE(fs::exists(files.back())) << "run with GFS_REWRITE_GOLDEN=1";
-    EXPECT_EQ(bytes, read(files.back()));
+    if (rewriting()) write(golden_file(name), bytes);
+    ++count;
+    ASSERT_TRUE(fs::exists(golden_file(name))) << "run with GFS_REWRITE_GOLDEN=1";
+    EXPECT_EQ(bytes, read(golden_file(name)));
   });
-  std::size_t files = 0;
-  for ([[maybe_unused]] const fs::directory_entry& entry : fs::directory_iterator(kGolden)) ++files;
-  EXPECT_EQ(files, count) << "a golden file of no message, or of one that is gone";
+  EXPECT_EQ(std::distance(fs::directory_iterator(kGolden), {}), count) << "a golden file belongs to no message";
 }
 
 TEST(Golden, TheBytesDecodeToTheMessage) {
   each_example_message([]<class M>(const std::string& name, const M& message) {
-    Result<M> decoded;
-    for (const fs::path& file : golden_files(name)) {
-      SCOPED_TRACE(file.filename());
-      decoded = decode<M>(Bytes::of(undump(read(file))));
-      ASSERT_TRUE(decoded.has_value()) << decoded.error().text();
-    }
-    EXPECT_EQ(encode(*decoded), encode(message)) << name;
+    SCOPED_TRACE(name);
+    const Result<M> decoded = decode<M>(Bytes::of(undump(read(golden_file(name)))));
+    ASSERT_TRUE(decoded.has_value()) << decoded.error().text();
+    EXPECT_EQ(encode(*decoded), encode(message));
   });
 }
 

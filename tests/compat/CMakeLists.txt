@@ -1,8 +1,8 @@
-# What was released stays: README.md says what is compared, and how to add to it.
+# Stored data and documented interfaces: README.md says what is compared, and how to add to it.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 if(NOT GFS_SANITIZE)  # once is enough: sources, bytes and output are the same in every build
-  foreach(name surface golden settings reader abi)
+  foreach(name surface settings reader abi)
     add_test(NAME compat_${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
     set_tests_properties(compat_${name} PROPERTIES TIMEOUT 120)
   endforeach()

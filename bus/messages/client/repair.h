@@ -41,8 +41,8 @@ struct ForgetServer {
   GFS_FIELDS(server, give_up);
 };
 
-// Checks that every node runs the leader's version. It changes nothing.
-//   conflict: some nodes run another version; the error names them
+// Checks that every master and chunkserver runs the leader's version. It changes nothing.
+//   conflict: the error names the machines that differ or do not answer
 struct FinishUpgrade {
   static constexpr std::string_view kind = "master.finish_upgrade";
   static constexpr Roles senders = kWriters;
