@@ -188,6 +188,8 @@ int start_mount(Options options) {
   const Result<std::string> mountpoint = prepare_mountpoint(options.mountpoint, DeadMount::keep);
   if (!mountpoint) return refuse_mount(options, mountpoint.error());
   options.mountpoint = *mountpoint;
+  // The masters refuse this version until most of them have been upgraded.
+  if (is_being_replaced(options.mountpoint)) options.needs_master = false;
   Settings settings{.path = options.path,
                     .host = own_host_name(),
                     .mountpoint = options.mountpoint,

@@ -13,6 +13,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
+#include <fstream>
 
 namespace gfs::mount::fuse {
 
@@ -66,13 +67,19 @@ std::optional<MountEntry> mounted_on(const std::string& path) {
   return topmost;
 }
 
+bool is_being_replaced(const std::string& path) {
+  std::ifstream marker("/run/gfs-replaced-mount");
+  std::string named;
+  return std::getline(marker, named, '\0') && named == path;
+}
+
 Result<std::string> prepare_mountpoint(std::string path, DeadMount dead) {
   // With a slash at the end, realpath() would ask the dead mount whether it is a directory.
   while (path.size() > 1 && path.ends_with('/')) path.pop_back();
   std::array<char, PATH_MAX> canonical{};
   if (::realpath(path.c_str(), canonical.data()) == nullptr) return unusable(path, errno);
   path = canonical.data();
-  while (mounted_on(path).value_or(MountEntry{}).type == "fuse.gfs") {
+  while (!is_being_replaced(path) && mounted_on(path).value_or(MountEntry{}).type == "fuse.gfs") {
     Result<> cleared = check_dead(path);
     if (cleared && dead == DeadMount::keep) return path;
     if (cleared) cleared = detach_mount(path);
