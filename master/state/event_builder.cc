@@ -99,7 +99,7 @@ bus::Event& EventBuilder::add(std::string kind) {
 }
 
 void EventBuilder::add_for_audit(std::string kind, std::string path, std::string reason) {
-  if (state_.level() < kLevelOfDeletionRules) return;
+  if (!state_.rules().records_deletions) return;
   bus::Event& event = add(std::move(kind));
   event.path = std::move(path);
   event.reason = std::move(reason);

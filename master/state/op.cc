@@ -5,6 +5,7 @@
 
 #include "base/encoding/crc32c.h"
 #include "bus/codec/codec_instances.h"
+#include "master/state/replay_rules.h"
 
 namespace gfs::master {
 
@@ -32,20 +33,11 @@ constexpr auto names_of(std::index_sequence<kKinds...>) {
   return std::array{std::variant_alternative_t<kKinds, OpBody>::traits.name...};
 }
 
-template <class T>
-std::uint32_t needed_level(const T&) {
-  return T::traits.level;
-}
-
 std::uint32_t digest_of(const Bytes& body, std::size_t kind) {
   return std::max(crc32c(body.span(), static_cast<std::uint32_t>(kind)), 1u);
 }
 
 }  // namespace
-
-std::uint32_t level_of(const OpBody& body) {
-  return std::visit([](const auto& one) { return needed_level(one); }, body);
-}
 
 std::uint32_t digest_of(const OpBody& body) {
   return digest_of(std::visit([](const auto& one) { return bus::encode(one); }, body), body.index());
@@ -81,6 +73,8 @@ Result<Op> decode_op(const Bytes& bytes) {
   if (bytes.size() < kPrefix + header_size) return fail(Code::malformed, "an op whose header is cut off");
   Result<OpHeader> header = bus::decode<OpHeader>(bytes.slice(kPrefix, header_size));
   if (!header) return fail(std::move(header));
+  if (!is_known_level(header->level))
+    return fail(Code::wrong_version, "log level {} is unknown: a newer program wrote it", header->level);
   Result<OpBody> body = decode_body(bytes.data()[0], bytes.slice(kPrefix + header_size),
                                     std::make_index_sequence<std::variant_size_v<OpBody>>());
   if (!body) return fail(std::move(body));

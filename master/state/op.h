@@ -40,9 +40,10 @@ struct OpHeader {
   std::int64_t ahead = 0;    // of the wall clock: the time that people read is `time` + `ahead`
   std::string by = {};       // the name of the key that asked for it; empty: a master, or a cluster without keys
 
-  bool readers = false;  // whole versions are being read, so a removed file lingers
-  std::size_t unused_fields() const { return readers ? 0 : by.empty() ? 2 : 1; }
-  GFS_FIELDS(request, digest, time, ahead, by, readers);
+  bool readers = false;     // whole versions are being read, so a removed file lingers
+  std::uint32_t level = 0;  // in the first ops of a log: the level at which it begins (replay_rules.h)
+  std::size_t unused_fields() const { return level != 0 ? 0 : readers ? 1 : by.empty() ? 3 : 2; }
+  GFS_FIELDS(request, digest, time, ahead, by, readers, level);
 };
 
 // The position in the variant is the kind byte in the log: append, never reorder.
@@ -63,11 +64,6 @@ struct Op {
   OpHeader header;
   OpBody body;
 };
-
-// The level of a log says how new a program must be to read it and its checkpoints. After an update a master writes only
-// what the log's level has, so that the program before can go on with it. `upgrade finalize` ends that.
-inline constexpr std::uint32_t kLevel = 9;
-std::uint32_t level_of(const OpBody& body);
 
 // Never 0.
 std::uint32_t digest_of(const OpBody& body);

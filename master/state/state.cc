@@ -7,6 +7,7 @@
 #include "base/map_lookup.h"
 #include "base/mutant.h"
 #include "master/state/expiry/write_order.h"
+#include "master/state/migration/upgrade_groups.h"
 #include "master/state/namespace/consistency.h"
 #include "master/state/namespace/path.h"
 #include "master/state/state_update.h"
@@ -54,7 +55,7 @@ Result<> check_form(const TruncateOp& op) { return op.by_inode() ? Result<>() : 
 // No leader logs such values. They would fail a check, or give a checkpoint that no master can load.
 template <class T>
 bool has_impossible_value(const T& op) {
-  if constexpr (std::same_as<T, AddServerOp>) return op.level > kLevel;
+  if constexpr (std::same_as<T, AddServerOp>) return !is_known_level(op.level);
   if constexpr (std::same_as<T, NoteServerOp>) return op.presence < Presence::heard || op.presence > Presence::left;
   if constexpr (std::same_as<T, SetPolicyOp>) return op.ack != bus::AckMode::all && op.ack != bus::AckMode::primary;
   if constexpr (std::same_as<T, SetMastersOp>) {
@@ -98,9 +99,9 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   shown_time_ = std::clamp<WallMs>(shown, 0, std::max(last_time_, kShownMax));
   // The group has taken the members from the entry already, whatever its request was.
   const bool members = std::holds_alternative<SetMastersOp>(op.body);
-  const std::uint32_t level_before = tables_.level;
-  tables_.level = std::max(tables_.level, level_of(op.body));
-  if (tables_.level >= kLevelOfDeletionRules && !std::holds_alternative<BeginEpochOp>(op.body))
+  const bool had_versions = rules().has_versions;
+  tables_.level = level_after(tables_.level, op);
+  if (rules().orders_files && !std::holds_alternative<BeginEpochOp>(op.body))
     tables_.order_lead = std::max(tables_.order_lead, shown_time_ - last_time_);
   if (MUTANT("order_by_wall_clock")) tables_.order_lead = shown_time_ - last_time_;
   if (std::optional<Decision> before = repeated(op.header); before && !members) return *std::move(before);
@@ -109,12 +110,12 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   update.has_readers = op.header.readers;
   Decision decision = std::visit(
       [&](const auto& one) {
-        return tables_.level >= kLevelOfDeletionRules && has_impossible_value(one)
+        return rules().refuses_impossible_values && has_impossible_value(one)
                    ? refusal(Code::conflict, "the op has an impossible value")
                    : apply_op(update, one);
       },
       op.body);
-  if (level_before < kLevelOfVersions && tables_.level >= kLevelOfVersions) update.arrivals().note_upgrade();
+  if (!had_versions && rules().has_versions) upgrade_directory_groups(update);
   decision.index = index;
   tables_.names.inodes().compact();
   if (observer_ != nullptr) observer_->after(op, decision, update.events.take());
@@ -230,9 +231,9 @@ std::string MasterState::dump() const {
   }
   for (const bus::MasterInfo& one : tables_.masters)
     text += fmt::format("master {} {}{}\n", one.id, one.address, one.learner ? " learner" : "");
-  if (tables_.level >= 3) text += fmt::format("level {}\n", tables_.level);
+  if (rules().dumps_level) text += fmt::format("level {}\n", tables_.level);
   if (tables_.confirmed_epoch > 1) text += fmt::format("confirmed epoch {}\n", tables_.confirmed_epoch);
-  if (const std::string records = tables_.deletions.freeze(); tables_.level >= kLevelOfDeletionRules)
+  if (const std::string records = tables_.deletions.freeze(); rules().records_deletions)
     text +=
         fmt::format("order lead {} deletions {:016x}\n", tables_.order_lead, hash64(records.data(), records.size()));
   if (const std::string point = tables_.restored.freeze(); !point.empty())

@@ -26,6 +26,7 @@
 #include "base/time.h"
 #include "bus/messages/events.h"
 #include "master/state/op.h"
+#include "master/state/replay_rules.h"
 #include "master/state/state_tables.h"
 
 namespace gfs::master {
@@ -99,10 +100,9 @@ class MasterState {
   const MountSessions& mounts() const { return tables_.mounts; }
   // The masters of the group, by id. None: this master never had another one.
   const std::vector<bus::MasterInfo>& masters() const { return tables_.masters; }
-  // How new a program must be to read the log (op.h).
+  // The level of the log, and the rules by which apply() decides at that level. Services need neither.
   std::uint32_t level() const { return tables_.level; }
-  // A log that knows no server is not in use yet, and may have any level.
-  bool has_level(std::uint32_t level) const { return level <= tables_.level || tables_.servers.empty(); }
+  ReplayRules rules() const { return {tables_.level, !tables_.servers.empty()}; }
   // The keys that the cluster accepts.
   const KeyTable& keys() const { return tables_.keys; }
   // The last presence that was reported to event subscribers.

@@ -38,7 +38,7 @@ Inode StateUpdate::new_file(InodeId directory, std::uint32_t replicas, bool unas
 
 Inode StateUpdate::new_empty_file(InodeId directory, std::uint32_t replicas, bool unasked) const {
   Inode file = new_file(directory, replicas, unasked);
-  file.incomplete = tables.level >= kLevelOfFileJobs && !MUTANT("new_file_is_job");
+  file.incomplete = rules().marks_incomplete_files && !MUTANT("new_file_is_job");
   return file;
 }
 
@@ -60,7 +60,7 @@ TrashPeriod StateUpdate::trash_period(InodeId directory, WallMs keep) const {
 
 TrashPeriod StateUpdate::trash_period_of(InodeId entry, TrashPeriod of_parent, WallMs keep) const {
   const Inode* top = names.inode(entry);
-  if (keep <= 0 || tables.level < kLevelOfDeletionRules || top == nullptr || top->type != FileType::directory)
+  if (keep <= 0 || !rules().keeps_directory_rules || top == nullptr || top->type != FileType::directory)
     return of_parent;
   const WallMs rule = std::min(longest_trash_rule(names, entry), MasterState::kKeptMax);
   return rule > 0 ? TrashPeriod{now, std::max(now + rule, of_parent.until)} : of_parent;
@@ -90,7 +90,7 @@ void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwrit
 }
 
 void StateUpdate::note_content(InodeId file, Content change) {
-  if (tables.level < kLevelOfVersions) return;
+  if (!rules().has_versions) return;
   report_change(file);
   Inode* inode = names.inodes().change(file);
   if (change == Content::rewritten) {
@@ -106,13 +106,13 @@ void StateUpdate::end_claim(InodeId file, std::uint64_t writer) {
 }
 
 void StateUpdate::drop_description(InodeId file) {
-  if (tables.level >= kLevelOfObjects && !MUTANT("etag_survives_write"))
+  if (rules().drops_descriptions && !MUTANT("etag_survives_write"))
     (void)change_xattr(names, file, bus::kObjectXattr, {});
 }
 
 void StateUpdate::apply_attributes(InodeId inode, const bus::Attributes& attributes) {
   set_attributes(names, inode, attributes);
-  if (attributes.written_ms == 0 || tables.level < kLevelOfDeletionRules || MUTANT("copy_loses_order")) return;
+  if (attributes.written_ms == 0 || !rules().orders_files || MUTANT("copy_loses_order")) return;
   if (names.inode(inode)->is_regular())
     names.inodes().change(inode)->order = std::clamp(attributes.written_ms, 2 * kBeforeAllWrites, state.order_at(now));
 }
@@ -126,17 +126,16 @@ void StateUpdate::renew_age(InodeId inode, WallMs from) {
 
 // An entry that leaves a restored tree keeps the age that it had there.
 void StateUpdate::carry_age(InodeId inode, InodeId old_directory) {
-  if (tables.level < kLevelOfDeletionRules || (names.inode(inode)->is_regular() && names.inode(inode)->written == 0))
-    return;
+  if (!rules().orders_files || (names.inode(inode)->is_regular() && names.inode(inode)->written == 0)) return;
   for (InodeId at = old_directory; at.value != 0; at = names.inode(at)->parent)
     renew_age(inode, names.inode(at)->written);
 }
 
 void StateUpdate::note_written(InodeId inode) {
-  if (tables.level < kLevelOfExpiry) return;
+  if (!rules().has_write_times) return;
   Inode* changed = names.inodes().change(inode);
   changed->written = std::clamp<WallMs>(now, 1, MasterState::kShownMax);
-  if (tables.level >= kLevelOfDeletionRules) changed->order = state.order_at(now);
+  if (rules().orders_files) changed->order = state.order_at(now);
   if (mount != 0 && changed->incomplete) changed->writer = Inode::writer_of(mount);
   if (tables.work.sources().empty()) return;
   for (const InodeId name : names.names_of(inode)) note_source_active(names.inode(name)->parent);
@@ -151,13 +150,12 @@ void StateUpdate::note_source_active(InodeId directory, InodeId from) {
 }
 
 void StateUpdate::begin_writing(InodeId file) {
-  if (tables.level < kLevelOfFileJobs || !names.inode(file)->is_regular()) return;
+  if (!rules().marks_incomplete_files || !names.inode(file)->is_regular()) return;
   set_incomplete(file, true);
   names.announce_change(file);
   note_written(file);
-  if (tables.level >= kLevelOfVersions && !names.is_unfinished(file))
-    (void)tables.claims.hold(file, WriteClaims::kUnnamed, now);
-  if (tables.level >= kLevelOfLastWriters) tables.claims.note_last_writer(file, mount);
+  if (rules().has_versions && !names.is_unfinished(file)) (void)tables.claims.hold(file, WriteClaims::kUnnamed, now);
+  if (rules().records_last_writers) tables.claims.note_last_writer(file, mount);
   if (file == rewritten_) tables.claims.note_rewrite(file);
   arrivals().note_incomplete(file);
 }
@@ -219,7 +217,7 @@ void StateUpdate::release_pack(ChunkHandle handle) {
 
 void StateUpdate::release_backup_holds(WallMs before) {
   for (const InodeId pack : tables.pack_holds.release(before)) release_pack(chunks.at(pack, 0));
-  if (tables.level >= kLevelOfOrigins) release_held_snapshots(names, before + PackHolds::kHoldMax);
+  if (rules().holds_files_for_backups) release_held_snapshots(names, before + PackHolds::kHoldMax);
 }
 
 void StateUpdate::abandon_copy() {
@@ -250,7 +248,7 @@ void StateUpdate::after_create(const NamePlace& at, InodeId name) {
 }
 
 void StateUpdate::after_graft(InodeId name) {
-  if (tables.level >= kLevelOfDeletionRules && !MUTANT("undelete_makes_newest")) {
+  if (rules().orders_files && !MUTANT("undelete_makes_newest")) {
     renew_age(names.resolve(name), now);
     const InodeId area = area_of(state, name);
     tables.deletions.note_return(names.path_of(area), usage_of_area(names, area).files);
@@ -284,7 +282,7 @@ void StateUpdate::before_remove(const NamePlace& at, InodeId name, bool replaced
   arrivals().note_leaving(name);
   // A mount does not report the close of a removed file.
   if (names.further_names().of(name).empty()) (void)tables.claims.release(name, WriteClaims::kUnnamed);
-  if (tables.level < kLevelOfDeletionRules || at.path.contains("/.gfs-") || !is_live(names, name)) return;
+  if (!rules().records_deletions || at.path.contains("/.gfs-") || !is_live(names, name)) return;
   const InodeId area = area_of(state, name);
   tables.deletions.note_removal(names.path_of(area), usage_of_area(names, area), names.whole(name),
                                 replaced || is_turnover, now);

@@ -30,7 +30,7 @@ class StateUpdate : private NamespaceObserver {
         dropped_(dropped),
         attached_(attached) {
     names.observe(this);
-    if (tables.level >= kLevelOfMounts) names.set_clock(shown_ns());
+    if (rules().has_ctimes) names.set_clock(shown_ns());
   }
   ~StateUpdate() override {
     names.observe(nullptr);
@@ -38,6 +38,8 @@ class StateUpdate : private NamespaceObserver {
   }
   StateUpdate(const StateUpdate&) = delete;
   StateUpdate& operator=(const StateUpdate&) = delete;
+
+  ReplayRules rules() const { return state.rules(); }
 
   // An op calls this before it examines or changes the chunks of a file directly: they may become shared.
   void before_change(InodeId id) override;
@@ -79,7 +81,7 @@ class StateUpdate : private NamespaceObserver {
   // The file counts as complete from now on, although no writer has closed it. This gives no event.
   void publish_file(InodeId file);
   Arrivals arrivals() {
-    const bool stamps = tables.level >= kLevelOfRestorePoints;
+    const bool stamps = rules().stamps_arrivals;
     return {names, tables.directory_groups, now, stamps ? bus::stamp_of(tables.epoch, state.index()) : 0,
             &tables.claims};
   }

@@ -38,6 +38,11 @@ class RandomOps {
   }
 
  private:
+  // An op raises the level of its log, which earlier versions allowed only before the first server.
+  static bool may_use_level(const MasterState& state, std::uint32_t level) {
+    return state.level() >= level || state.servers().empty();
+  }
+
   RequestId request() {
     if (random_.chance(0.2)) return {};
     RequestId id;
@@ -196,18 +201,18 @@ class RandomOps {
   }
 
   OpBody expiring(const MasterState& state) {
-    if (state.level() >= kLevelOfWorkRecords && random_.chance(0.1)) return work();
-    if (state.level() >= kLevelOfRangeCalls && random_.chance(0.1)) return sharing(state);
-    if (state.level() >= kLevelOfNotedCuts && random_.chance(0.05)) {
+    if (state.level() >= 9 && random_.chance(0.1)) return work();
+    if (state.level() >= 9 && random_.chance(0.1)) return sharing(state);
+    if (state.level() >= 8 && random_.chance(0.05)) {
       const InodeId file{random_.below(40)};
       return NoteCutOp{file, random_.below(1000), ChunkHandle{random_.below(3)}, request(), 7};
     }
-    if (state.level() >= kLevelOfRestorePoints && random_.chance(0.1)) {
+    if (state.level() >= 8 && random_.chance(0.1)) {
       if (random_.chance(0.3)) return DoubtFileOp{InodeId{random_.below(40)}, random_.chance(0.5)};
       if (random_.chance(0.5)) return SettleRestoreOp{state.epoch()};
       return AdvanceAppendsOp{state.last_time() + static_cast<WallMs>(random_.below(1 << 20))};
     }
-    if (state.level() >= kLevelOfDeletionRules && random_.chance(0.2))
+    if (state.level() >= 8 && random_.chance(0.2))
       return LockSnapshotsOp{{random_.chance(0.5), random_.chance(0.5) ? snapshot() : "", {}, "/", 1000, 1}};
     if (random_.chance(0.5))
       return SetExpiryOp{path(), static_cast<WallMs>(random_.below(1000)), random_.below(1 << 20), random_.chance(0.2)};
@@ -237,8 +242,8 @@ class RandomOps {
       return RemoveFileOp{{ask.top, ask.key, static_cast<bus::RemoveFile::Target>(random_.below(5)), ask.expect}, keep};
     ask.description = std::string(random_.below(600), 'd');
     ask.replace = random_.chance(0.8);
-    ask.content = static_cast<bus::CommitFile::Content>(random_.below(state.has_level(kLevelOfTags) ? 8 : 7));
-    if (state.has_level(kLevelOfTags) && random_.chance(0.3)) ask.tags = std::string(random_.below(4000), 't');
+    ask.content = static_cast<bus::CommitFile::Content>(random_.below(may_use_level(state, 8) ? 8 : 7));
+    if (may_use_level(state, 8) && random_.chance(0.3)) ask.tags = std::string(random_.below(4000), 't');
     ask.inode = unfinished(state);
     if (const std::optional<Pack> pack = state.names().packs().first(); pack && random_.chance(0.4))
       ask.inode = pack->inode;
@@ -288,7 +293,7 @@ class RandomOps {
         const std::vector<ServerId> members = servers(3);
         AllocateChunkOp op{file(state), static_cast<std::uint32_t>(random_.below(6)),
                            ChunkHandle{state.last_handle().value + 1}, members, members[0]};
-        if (released_ || !state.has_level(kLevelOfSharedCommits)) return op;
+        if (released_ || !may_use_level(state, 8)) return op;
         op.unordered = true;
         op.active = random_.chance(0.3);
         op.handle.value += random_.below(kHandlesAhead);
@@ -377,7 +382,7 @@ class RandomOps {
                            time_ + 3000};
         const ConsumerGroup* group = state.groups().find(take.inode, take.group);
         if (group != nullptr && random_.chance(0.9)) take.generation = group->generation;
-        if (!released_ && state.has_level(kLevelOfSharedCommits) && random_.chance(0.2))
+        if (!released_ && may_use_level(state, 8) && random_.chance(0.2))
           take.stamp_limit = bus::stamp_of(state.epoch(), state.index()) + 1;
         for (std::uint64_t at = random_.below(3); random_.chance(0.5); ++at)
           take.settled.push_back({{at, at + 1},

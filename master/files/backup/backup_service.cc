@@ -70,12 +70,11 @@ Task<> BackupService::make(std::uint64_t number) {
   if (!made && kept != backups_.end()) kept->second.failed = std::move(made).error();
 }
 
-Task<> BackupService::write(std::uint64_t number) {
-  co_await hold_packs(0);
+Task<BackupService::Source> BackupService::open_source() {
   const Checkpointer::Written written = co_await checkpointer_.now();
   if (written.index == 0) co_await fail(Code::unavailable, "nothing has ever been changed in this cluster");
   std::shared_ptr<File> file = co_await checkpoints_.file(written.index);
-  bus::BeginBackup::Reply about;
+  BackupAbout about;
   about.cluster = endpoint_->cluster();
   about.epoch = state_.epoch();
   about.index = written.index;
@@ -84,11 +83,25 @@ Task<> BackupService::write(std::uint64_t number) {
   about.program = "gfs-master " GFS_VERSION;
   about.key = key_for_backup(state_, keys_, directory_, about.cluster);
   if (endorsements_ && !about.key.empty()) about.endorsements = endorsements_();
+  co_return Source{std::move(about), std::move(file)};
+}
+
+Task<> BackupService::write(std::uint64_t number) {
+  co_await hold_packs(0);
+  Source source = co_await open_source();
   const auto kept = backups_.find(number);
   if (kept == backups_.end()) co_return;
-  kept->second.about = std::move(about);
-  kept->second.file = std::move(file);
-  log::info("backup_begins", {{"index", written.index}, {"bytes", kept->second.about.size}});
+  bus::BeginBackup::Reply& reply = kept->second.about;
+  reply.cluster = source.about.cluster;
+  reply.epoch = source.about.epoch;
+  reply.index = source.about.index;
+  reply.size = source.about.size;
+  reply.time_ms = source.about.time_ms;
+  reply.program = std::move(source.about.program);
+  reply.key = std::move(source.about.key);
+  reply.endorsements = std::move(source.about.endorsements);
+  kept->second.file = std::move(source.checkpoint);
+  log::info("backup_begins", {{"index", reply.index}, {"bytes", reply.size}});
 }
 
 Task<> BackupService::expire_when_idle(std::uint64_t number) {
@@ -105,8 +118,7 @@ Task<> BackupService::expire_when_idle(std::uint64_t number) {
 }
 
 Task<> BackupService::hold_packs(WallMs release_before) {
-  const std::size_t needed = state_.level() >= kLevelOfOrigins ? state_.chunks().size() : state_.names().packs().size();
-  if (needed == 0 || !state_.has_level(HoldPacksOp::traits.level)) co_return;
+  if (state_.chunks().size() == 0) co_return;
   const HoldPacksOp op{true, release_before};
   const Result<Decision> held = co_await journal_.commit(op).outcome();
   if (!held) log::warn("packs_not_held", {{"why", held.error().text()}});

@@ -18,6 +18,7 @@
 #include "bus/endpoint.h"
 #include "bus/messages/backup.h"
 #include "master/cluster/keys/key_directory.h"
+#include "master/files/backup/backup_file.h"
 #include "master/log/checkpoint/checkpointer.h"
 #include "master/log/journal/journal.h"
 
@@ -46,6 +47,13 @@ class BackupService {
   void serve(bus::Endpoint& endpoint);
   // Whether a backup waits for its checkpoint.
   bool is_being_written() const;
+
+  struct Source {
+    BackupAbout about;
+    std::shared_ptr<File> checkpoint;
+  };
+  // Writes and verifies a checkpoint for a backup, without holding its chunks. Call it after serve().
+  Task<Source> open_source();
 
   Task<bus::BeginBackup::Reply> begin(bus::BeginBackup ask, bus::Caller caller);
   Task<bus::ReadBackup::Reply> read(bus::ReadBackup ask, bus::Caller caller);

@@ -34,7 +34,7 @@ Task<> confirm_epoch(const MasterState* state, Journal* journal, Layout* layout,
   bool has_settled = false;
   while (!state->epoch_confirmed() || sizes.has_pending()) {
     co_await executor->sleep(kConfirmAgain);
-    if (state->level() < kLevelOfLosses || layout->restores.awaits_search()) continue;
+    if (layout->restores.awaits_search()) continue;
     co_await sizes.update();
     layout->restores.note_sizes_updated();
     if (state->restored().is_unsettled()) {

@@ -13,7 +13,6 @@ constexpr std::uint32_t kRollbackJournal = 0;  // as Mark::companion
 }  // namespace
 
 void JournalMarker::note(const std::vector<bus::Event>& events) {
-  if (state_.level() < kLevelOfRestorePoints) return;
   for (const bus::Event& event : events) {
     if (event.kind == "file.created" || event.kind == "file.removed" ||
         (event.kind == "file.truncated" && event.size == 0))
@@ -114,7 +113,7 @@ Task<> JournalMarker::send(ServerId server) {
     const bus::Peer peer = bus::Peer::on(servers_.find(server)->route);
     if (servers_.find(server)->registered()) {
       const auto sent = co_await endpoint_.call(peer, std::move(ask)).outcome();
-      if (sent || sent.error().code == Code::unknown_kind) continue;
+      if (sent) continue;
     }
     unsent.marks.merge(marks);
     while (unsent.marks.size() > bus::MarkJournals::kMarksMax) unsent.marks.erase(unsent.marks.begin());

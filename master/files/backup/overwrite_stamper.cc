@@ -27,7 +27,7 @@ void warn_of_missing_stamp(InodeId file, const std::string& why) {
 }  // namespace
 
 void OverwriteStamper::note(const std::vector<bus::Event>& events) {
-  if (state_.level() < kLevelOfRestorePoints || MUTANT("overwrite_not_stamped")) return;
+  if (MUTANT("overwrite_not_stamped")) return;
   const PackHolds& holds = state_.pack_holds();
   if (std::exchange(backup_, holds.last_backup()) != backup_ || noted_.size() >= kStampedFilesMax) noted_.clear();
   for (const bus::Event& event : events) {

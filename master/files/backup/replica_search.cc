@@ -75,11 +75,10 @@ Task<bool> ReplicaSearch::search_servers() {
   bool all = true;
   for (const ServerId id : due) {
     Result<> done = co_await empty_quarantine(id).outcome();
-    if (done && (restores_.awaits_search() || has_settled_) && state_.level() >= kLevelOfOrigins)
-      done = co_await read_origins(id).outcome();
+    if (done && (restores_.awaits_search() || has_settled_)) done = co_await read_origins(id).outcome();
     if (done && state_.restored().is_unsettled()) done = co_await read_marks(id).outcome();
     if (has_settled_) note_late_copies(id);
-    if (done || done.error().code == Code::unknown_kind) {
+    if (done) {
       searched_.insert(id);
     } else {
       log::write_limited(log::Level::warn, "server_not_searched", {{"server", id}, {"why", done.error().text()}});
@@ -191,7 +190,7 @@ void ReplicaSearch::note_outdated(InodeId file, ChunkHandle newer, ServerId serv
 }
 
 Task<> ReplicaSearch::log_doubts() {
-  while (!doubted_.empty() && state_.level() >= kLevelOfRestorePoints) {
+  while (!doubted_.empty()) {
     const DoubtFileOp op{*doubted_.begin()};
     (void)co_await journal_.commit(op);
     doubted_.erase(op.inode);

@@ -56,7 +56,7 @@ Task<> RestoredOverwrites::log_changes(const std::map<ChunkHandle, std::int64_t>
     const InodeId file = *files_->begin();
     if (!is_overwritten_in_place(state_, file) || order_of(*state_.names().inode(file)) >= restored) continue;
     PROBE("a restored master found a file overwritten");
-    if (state_.level() >= kLevelOfRestorePoints && has_range_without_chunk(state_, file)) {
+    if (has_range_without_chunk(state_, file)) {
       log::warn("filled_holes_may_be_lost", {{"path", state_.names().name_of(file)}});
       const DoubtFileOp doubt{file};
       (void)co_await journal_.commit(doubt);

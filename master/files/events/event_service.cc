@@ -315,7 +315,6 @@ void EventService::append_live(LiveEvents::Reader& reader, std::size_t bytes, bu
   }
   if (reply.count > 0) reply.payload = Bytes::of(list_header(reply.count) + events);
   reply.live = live_.id_of(reader.after);
-  reply.late_servers = live_.late_servers;
 }
 
 Task<bus::ReadEvents::Reply> EventService::read_logged(bus::ReadEvents ask, Instant until, LiveEvents::Reader* live) {
@@ -364,7 +363,7 @@ Task<bus::SetCursor::Reply> EventService::set_cursor(bus::SetCursor ask, bus::Ca
   SetCursorOp op{ask.name, ask.at, ask.advance};
   op.report = {directory_of(caller), ask.due_ms, ask.caught_up, ask.allow, ask.has_note, std::move(ask.note)};
   const std::uint32_t digest = digest_of(op);  // of the request, not of the position that `now` means
-  if (!ask.path.empty() && state_.has_level(kLevelOfCursorPaths)) {
+  if (!ask.path.empty()) {
     bus::EventFilter watched{.path = std::move(ask.path)};
     watched = co_await normal(std::move(watched));
     op.path = watched.path.empty() ? "/" : std::move(watched.path);

@@ -65,8 +65,6 @@ class LiveEvents {
 
   // Called for each event when it is released.
   std::function<void(const bus::Event&)> on_released;
-  // bus::ReadEvents::Reply::late_servers.
-  std::uint32_t late_servers = 0;
 
  private:
   struct Entry {

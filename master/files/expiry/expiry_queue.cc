@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kExemptMax = 2 * ExpiryRules::kMax;
 constexpr std::size_t kCapacityMax = 1 << 17;
 
-// The main file goes first: below log level 8, the op stops once the size fits, and a database must not outlive its journal.
+// The main file goes first, because a database must not outlive its journal.
 void add_family(const Namespace& names, const std::vector<InodeId>& family, const ExpiryRule& rule, ExpireFilesOp& op) {
   for (const InodeId name : family) {
     op.files.push_back({names.resolve(name), ages_from(names, name, rule), name != family.front()});

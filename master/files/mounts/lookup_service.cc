@@ -36,17 +36,14 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.stamp = bus::stamp_of(state_.epoch(), state_.index());
   reply.moved = co_await moved_names(ask.path.empty() ? ask.inode : found, ask.names, limit);
   reply.wall_ms = executor_.wall_now();
-  reply.writable = (caller.role & bus::kWriters) != 0 && state_.has_level(kLevelOfMounts);
+  reply.writable = (caller.role & bus::kWriters) != 0;
   reply.lease = leases_.grant(ask.lease, ask.name.empty() ? found : ask.inode, limit_of(caller), executor_.now());
   if (found.value == 0) co_return reply;
   if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, OpenInodes::kJustOpened);
   // Only a mount that does not write asks the chunkservers for the size.
   if ((ask.wants & bus::MountLook::kOpenToWrite) != 0) co_await layouts_.restores().check_size(found, executor_.now());
   reply.record = record_of(state_, found);
-  reply.takes_punches = (ask.wants & bus::MountLook::kGaps) != 0 && state_.has_level(kLevelOfRangeCalls) &&
-                        std::ranges::none_of(servers_.all(), [](const auto& one) {
-                          return one.second.registered() && !one.second.punches;
-                        });
+  reply.takes_punches = (ask.wants & bus::MountLook::kGaps) != 0;
   if ((ask.wants & bus::MountLook::kWriteState) != 0)
     reply.writes = write_state(state_, found, state_.time_at(executor_.now()));
   reads_.release({found, ask.reader});

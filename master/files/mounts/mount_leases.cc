@@ -36,7 +36,7 @@ Duration MountLeases::silence(std::uint64_t mount) const {
 
 void MountLeases::set_version(std::uint64_t mount, std::string_view version) {
   constexpr std::size_t kVersionMax = 32;
-  leases_[mount].version = version.empty() ? bus::kUnreportedVersion : version.substr(0, kVersionMax);
+  leases_[mount].version = version.substr(0, kVersionMax);
 }
 
 std::string MountLeases::version(std::uint64_t mount) const {

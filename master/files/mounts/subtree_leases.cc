@@ -24,7 +24,7 @@ bool is_written_by_mount(const Inode* inode) {
 
 void SubtreeLeases::start() {
   changes_.note_everywhere({stamp(), now() + kQuietTime});
-  if (state_.level() >= kLevelOfSubtreeLeases && !MUTANT("new_leader_ignores_leases")) hold_until(now() + kLeaseTime);
+  if (state_.index() > 0 && !MUTANT("new_leader_ignores_leases")) hold_until(now() + kLeaseTime);
 }
 
 bus::SubtreeLease SubtreeLeases::grant(const bus::SubtreeLease::Request& request, InodeId place, std::string_view limit,
@@ -51,9 +51,10 @@ bus::SubtreeLease SubtreeLeases::grant(const bus::SubtreeLease::Request& request
   return lease;
 }
 
-// While the Raft lease lasts, no other master has begun to lead.
+// While the Raft lease lasts, no other master has begun to lead. An empty log gives no leases, so that a new
+// cluster need not wait for any.
 bool SubtreeLeases::may_grant(Instant at) const {
-  return at >= grants_from_ && state_.level() >= kLevelOfSubtreeLeases && group_.leads() && group_.raft().has_lease(at);
+  return at >= grants_from_ && state_.index() > 0 && group_.leads() && group_.raft().has_lease(at);
 }
 
 void SubtreeLeases::before_change(InodeId inode, std::uint64_t mount) {

@@ -17,7 +17,6 @@ void ObjectService::serve(bus::Endpoint& endpoint) {
 Task<bus::FileInfo> ObjectService::commit(bus::CommitFile ask, bus::Caller caller) {
   using enum bus::CommitFile::Content;
   CommitFileOp op{ask};
-  co_await journal_.may_write(op);
   const std::uint32_t digest = digest_of(op);  // of what the client asked
   op.keep = defaults_.trash;
   op.replicas = defaults_.replicas;

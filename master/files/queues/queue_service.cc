@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "master/state/mounts/inode_records.h"
 #include "master/state/namespace/path.h"
 #include "master/state/queues/arrivals.h"
@@ -13,7 +12,6 @@ namespace {
 
 constexpr std::size_t kSettledMax = 1024;
 constexpr std::uint32_t kLeaseMin = 100, kLeaseMax = 3'600'000;
-constexpr Duration kRecoverAgain = 100ms, kRecoverAgainMax = 10s;
 constexpr Duration kTurnWaitMax = 30s;
 constexpr Duration kMemberSlack = 5s;  // for a member's next request, after its lease or its wait has ended
 
@@ -25,9 +23,8 @@ Result<> check_take(std::uint32_t lease_ms, const std::vector<bus::SettledRecord
   return {};
 }
 
-// Until an upgrade is finalized, a member with several patterns gets the last one, and dead letters are not marked.
-void add_rules(TakeFilesOp& op, const bus::TakeFiles& ask, bool finalized) {
-  op.has_rules = ask.has_rules && (finalized || ask.remove || !ask.rules.has_only_matches());
+void add_rules(TakeFilesOp& op, const bus::TakeFiles& ask) {
+  op.has_rules = ask.has_rules;
   if (op.has_rules) {
     op.rules = normalized(ask.rules);
     op.remove = ask.remove;
@@ -44,6 +41,7 @@ std::vector<InodeId> files_done(const DirectoryGroup& group, const bus::TakeFile
   return {files.begin(), files.end()};
 }
 
+// Stored digests of requests leave them out.
 TakeRecordsOp without_dead_letters(TakeRecordsOp op) {
   for (bus::SettledRecords& part : op.settled) part.dead = false;
   return op;
@@ -74,11 +72,9 @@ Task<bus::TakeRecords::Reply> QueueService::take(bus::TakeRecords ask, bus::Call
   if (only_looks && state_.groups().find(ask.inode, ask.group) != nullptr) co_return conclude(ask);
   TakeRecordsOp op{ask.inode, ask.group, ask.member, ask.done, ask.range, 0, ask.generation, ask.settled, ask.tries};
   const std::uint32_t digest = digest_of(without_dead_letters(op));
-  if (!state_.has_level(kLevelOfWorkRecords)) op = without_dead_letters(std::move(op));
   const ConsumerGroup* group = state_.groups().find(ask.inode, ask.group);
   const bool is_new = group != nullptr && ask.range.from == group->frontier && ask.range.to > ask.range.from;
-  if (is_new && is_beyond_size(ask.inode, ask.range.to) && !syncs_.flies(ask.inode) &&
-      state_.has_level(kLevelOfSharedCommits)) {
+  if (is_new && is_beyond_size(ask.inode, ask.range.to) && !syncs_.flies(ask.inode)) {
     co_await begin_sync(ask.inode);
     if (ask.loss_stamp != 0 && ask.loss_stamp < state_.loss_stamp(ask.inode)) op.range = {};
     // The op looks only for later losses. Masters may disagree about those from before log level 7.
@@ -110,8 +106,7 @@ Task<bus::TakeFiles::Reply> QueueService::take_files(bus::TakeFiles ask, bus::Ca
   const ConsumerGroups::Key key{ask.inode, ask.group};
   TakeFilesOp op{ask.inode,   ask.group, ask.member, ask.match, ask.from_now, journal_.now() + ask.lease_ms,
                  ask.settled, ask.first, ask.count};
-  add_rules(op, ask, state_.has_level(kLevelOfVersions));
-  if (op.has_rules) co_await journal_.may_write(op);
+  add_rules(op, ask);
   co_await precheck(state_, op);
   if (!monitor_.note_first_number(key, ask.member, ask.first)) op.count = 0;
   // A restored master does not know yet which files have grown or changed.
@@ -164,7 +159,7 @@ bus::TakeFiles::Reply QueueService::see(const bus::TakeFiles& ask) const {
     if (path.size() > kPathMax) path = shorten_path(path);
     reply.jobs.push_back({job.number, std::move(path), file, job.version, job.tries,
                           state_.restored().append_time(job.since), group->may_repeat(job)});
-    if (reply.jobs.back().path.empty() || state_.level() < kLevelOfVersions) continue;
+    if (reply.jobs.back().path.empty()) continue;
     reply.jobs.back().revision = state_.names().inode(file)->revision;
     reply.jobs.back().size = record_of(state_, file).size;
   }
@@ -188,11 +183,12 @@ Task<bus::WaitForTurn::Reply> QueueService::wait(bus::WaitForTurn ask, bus::Call
 
 Task<bool> QueueService::make_durable(bus::TakeRecords ask) {
   // A sync that is already running may have begun before these records were appended.
-  for (int round = 0; round < 2 && is_beyond_size(ask.inode, ask.range.to); ++round)
-    co_await syncs_.join(ask.inode, sync(ask.inode)).landing;
+  for (int round = 0; round < 2 && is_beyond_size(ask.inode, ask.range.to); ++round) co_await join_sync(ask.inode);
   co_return !is_beyond_size(ask.inode, ask.range.to) &&
       (ask.loss_stamp == 0 || state_.loss_stamp(ask.inode) <= ask.loss_stamp);
 }
+
+Task<> QueueService::join_sync(InodeId file) { co_await syncs_.join(file, sync(file)).landing; }
 
 Task<> QueueService::begin_sync(InodeId file) {
   const auto queued = std::make_shared<Promise<void>>();
@@ -216,35 +212,6 @@ bool QueueService::is_beyond_size(InodeId file, std::uint64_t offset) const {
   if (MUTANT("queue_taken_before_sync")) return false;
   const Inode* inode = state_.names().inode(file);
   return inode != nullptr && inode->chunks > 0 && offset > inode->size && state_.names().check_changeable(file);
-}
-
-Task<> QueueService::recover_groups() {
-  for (Duration pause = kRecoverAgain;; pause = std::min(pause + pause / 16, kRecoverAgainMax)) {
-    std::vector<Task<>> recoveries;
-    for (const auto& [key, group] : state_.groups().all()) {
-      if (is_beyond_size(key.first, group.frontier)) recoveries.push_back(recover_group(key));
-    }
-    if (recoveries.empty()) co_return;
-    (void)co_await all_of(std::move(recoveries));
-    co_await executor_.sleep(pause);
-  }
-}
-
-// The loss is logged as a truncation, which every log level has. With `partly` and the largest possible size,
-// the op changes neither the size nor a chunk, so producers may append meanwhile.
-Task<> QueueService::recover_group(ConsumerGroups::Key key) {
-  const InodeId file = key.first;
-  co_await syncs_.join(file, sync(file)).landing;
-  const ConsumerGroup* group = state_.groups().find(file, key.second);
-  if (group == nullptr || !is_beyond_size(file, group->frontier)) co_return;
-  const std::uint64_t frontier = group->frontier, size = state_.names().inode(file)->size;
-  TruncateOp op;
-  op.path = state_.names().path_of(file);
-  op.inode = file;
-  op.size = state_.size_max();
-  op.partly = true;
-  (void)co_await journal_.commit(op);
-  log::warn("group_rewound", {{"path", op.path}, {"group", key.second}, {"from", frontier}, {"to", size}});
 }
 
 // Whether the member has the range follows from the state, not from the decision: the request may repeat one from
@@ -275,7 +242,6 @@ bus::TakeRecords::Reply QueueService::see(const bus::TakeRecords& ask) const {
     const auto left = static_cast<std::uint64_t>(one.until - now);
     reply.over_ms = reply.over_ms == 0 ? left : std::min(reply.over_ms, left);
   }
-  if (!state_.has_level(2)) reply.tries = -1;  // no jobs: the program before could not read what they need
   return reply;
 }
 

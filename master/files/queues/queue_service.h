@@ -30,8 +30,10 @@ class QueueService {
         remover_(state, journal, executor, std::move(removals)) {}
 
   void serve(bus::Endpoint& endpoint);
-  // Moves back the groups that an older release has left beyond the end of their files. Ends when there are none.
-  Task<> recover_groups();
+  // Whether the offset is beyond the logged size of a file that can still grow.
+  bool is_beyond_size(InodeId file, std::uint64_t offset) const;
+  // Syncs the whole file and logs its size, or waits for the sync that is running.
+  Task<> join_sync(InodeId file);
   // Call this after each batch of the log.
   void note_applied() { turns_.update(); }
   GroupMonitor& monitor() { return monitor_; }
@@ -53,8 +55,6 @@ class QueueService {
   Task<> begin_sync(InodeId file);
   // Syncs the whole file and logs its size. `logging` is called right before the commit.
   Task<> sync(InodeId file, std::function<void()> logging = {});
-  bool is_beyond_size(InodeId file, std::uint64_t offset) const;
-  Task<> recover_group(ConsumerGroups::Key key);
   // The state of the group, as the caller sees it.
   bus::TakeRecords::Reply see(const bus::TakeRecords& ask) const;
   bus::TakeFiles::Reply see(const bus::TakeFiles& ask) const;

@@ -54,8 +54,7 @@ void FileService::fill_in_replicas(auto& op) const {
 }
 
 void FileService::fill_in_trash(auto& op) const {
-  // An older program, to which one may go back, does not know it in a RenameOp, and drops what was there.
-  if (op.replace && state_.has_level(2)) op.keep = defaults_.trash;
+  if (op.replace) op.keep = defaults_.trash;
 }
 
 Task<bus::FileInfo> FileService::create(bus::CreateFile ask, bus::Caller caller) {
@@ -63,7 +62,7 @@ Task<bus::FileInfo> FileService::create(bus::CreateFile ask, bus::Caller caller)
   CreateFileOp op{ask.path, ask.replicas};
   auto fill_in = [this, complete = ask.complete](CreateFileOp& one) {
     fill_in_replicas(one);
-    one.complete = complete && state_.level() >= kLevelOfFileJobs;
+    one.complete = complete;
   };
   co_return co_await change(std::move(op), fill_in, std::move(ask.path), caller);
 }
@@ -136,7 +135,7 @@ Task<bus::FileInfo> FileService::rename(bus::Rename ask, bus::Caller caller) {
   RenameOp op{std::move(ask.source), ask.target, ask.replace};
   auto fill_in = [this, incomplete = ask.incomplete](RenameOp& one) {
     fill_in_trash(one);
-    one.incomplete = incomplete && state_.level() >= kLevelOfFileJobs;
+    one.incomplete = incomplete;
   };
   co_return co_await change(std::move(op), fill_in, std::move(ask.target), caller);
 }
@@ -158,11 +157,10 @@ Task<bus::Done> FileService::set_size(bus::SetSize ask, bus::Caller caller) {
   const std::uint32_t digest = digest_of(op);  // of what the client asked: `changed` depends on the moment
   const Inode* file = state_.names().inode(ask.inode);
   const std::uint64_t known = file == nullptr ? 0 : file->size;
-  // An older client does not say where it wrote. If the file is not longer, something in it may have changed.
+  // A client need not say where it wrote. If the file is not longer, something in it may have changed.
   op.changed = ask.has_from ? ask.from < known : ask.size <= known;
-  if (ask.complete && state_.level() >= kLevelOfVersions) op.writer = ask.writer;
-  op.writing =
-      ask.has_from && ask.from != bus::SetSize::kNowhere && !ask.complete && state_.level() >= kLevelOfFileJobs;
+  if (ask.complete) op.writer = ask.writer;
+  op.writing = ask.has_from && ask.from != bus::SetSize::kNowhere && !ask.complete;
   (void)co_await journal_.commit(std::move(op), caller.request, digest, caller.index);
   co_return bus::Done{};
 }

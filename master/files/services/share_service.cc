@@ -9,7 +9,6 @@ namespace gfs::master {
 
 Task<bus::ShareChunks::Reply> ShareService::share(bus::ShareChunks ask, bus::Caller caller) {
   const ShareChunksOp op{ask.source, ask.target, ask.offset, ask.size, ask.holder};
-  co_await journal_.may_write(op);
   const std::uint32_t digest = digest_of(op);
   Result<Decision> decided = fail(Code::conflict, "not tried");
   if (!state_.repeated({caller.request, digest, 0}) && check_sharing(state_, op))

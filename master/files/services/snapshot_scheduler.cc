@@ -76,8 +76,6 @@ Task<bus::Done> SnapshotScheduler::set(bus::SetSnapshotSchedule ask, bus::Caller
 }
 
 Task<bus::Done> SnapshotScheduler::lock(bus::LockSnapshots ask, bus::Caller caller) {
-  if (!state_.has_level(kLevelOfDeletionRules))
-    co_await fail(Code::unknown_kind, "snapshots can be locked after `gfs-cli upgrade finalize`");
   if (!ask.name.empty() && !ask.path.empty())
     co_await fail(Code::invalid_argument, "name a snapshot or a schedule, but not both");
   if (ask.name.size() > kComponentMax)
@@ -151,7 +149,7 @@ Task<> SnapshotScheduler::delete_surplus(Key key) {
     // A snapshot has a time of the wall clock, which may have been set back since.
     const WallMs taken =
         state_.pack_holds().backup_has(head) ? 0 : state_.names().snapshots().find(head)->time - journal_.ahead();
-    const bool hold = state_.level() >= kLevelOfOrigins && state_.pack_holds().backup_needs(taken, journal_.now());
+    const bool hold = state_.pack_holds().backup_needs(taken, journal_.now());
     const RemoveSnapshotOp op{name_of_snapshot(head), hold && !MUTANT("expired_snapshot_not_held"), find(key)->locked};
     Result<Decision> removed = co_await journal_.commit_if(unchanged, op).outcome();
     if (!removed && removed.error().code != Code::conflict) co_await fail(std::move(removed));

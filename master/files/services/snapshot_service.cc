@@ -35,8 +35,8 @@ bool is_possible(const MasterState& state, const CopyRequest& request) {
 
 // No request could name an entry whose path is longer than kPathMax. A mount can create such paths, though, and they must
 // not prevent the snapshots of all directories above them.
-Result<> check_longest_path(const MasterState& state, const CopyRequest& request, std::size_t below) {
-  if (request.named && state.has_level(kLevelOfMounts)) return {};
+Result<> check_longest_path(const CopyRequest& request, std::size_t below) {
+  if (request.named) return {};
   const std::size_t target = path_of_copy(request.target, request.named).size();
   const bool longer = target > request.source.size() || request.source == "/";
   const std::size_t limit =
@@ -50,12 +50,7 @@ Result<> check_size_for_one_entry(const MasterState& state, const CopyRequest& r
   if (copied_usage(state.names(), head, request.only).names() <= kCopiedAtOnce &&
       tree_chunks(state, head, request.only))
     return {};
-  if (state.has_level(BeginCopyOp::traits.level))
-    return fail(Code::unavailable, "{} grew while it was being frozen", request.source);
-  return fail(
-      Code::too_large,
-      "{} has more than {} names or chunks; a snapshot of this size is possible after `gfs-cli upgrade finalize`",
-      request.source, kCopiedAtOnce);
+  return fail(Code::unavailable, "{} grew while it was being frozen", request.source);
 }
 
 }  // namespace
@@ -99,7 +94,7 @@ Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask
   CopyRequest request{ask.source, ask.target, named, caller.request,
                       digest_of(SnapshotOp{ask.source, ask.target, named, 0})};
   const std::set<std::string> only(ask.only.begin(), ask.only.end());
-  if (state_.level() >= kLevelOfOrigins) request.only.assign(only.begin(), only.end());
+  request.only.assign(only.begin(), only.end());
   std::unique_ptr<ExpiryService::Admission> admitted;
   const Result<InodeId> head = state_.names().find(ask.source);
   const bool is_new = !attempts_.flies({request.id, request.digest}) && !is_pending(request) &&
@@ -130,8 +125,7 @@ Task<bus::CreateSnapshot::Reply> SnapshotService::create(bus::CreateSnapshot ask
   reply.chunks = decision.handle.value;
   // SnapshotOp does not record the number, so this is the present one. A writable copy may have got more chunks since.
   const Namespace& names = state_.names();
-  if (reply.chunks == 0 && names.inode(reply.info.inode) != nullptr &&
-      (names.whole(reply.info.inode).names() <= step_ || !state_.has_level(BeginCopyOp::traits.level))) {
+  if (reply.chunks == 0 && names.inode(reply.info.inode) != nullptr && names.whole(reply.info.inode).names() <= step_) {
     if (const Result<TreeChunks> tree = tree_chunks(state_, reply.info.inode)) reply.chunks = tree->chunks.size();
   }
   log::info("snapshot_made",
@@ -165,7 +159,7 @@ bool SnapshotService::needs_steps(const CopyRequest& request) const {
   if (is_pending(request) || request.every != 0) return true;
   const Namespace& names = state_.names();
   const Result<InodeId> head = names.find(request.source);
-  if (!head || !request.only.empty() || !state_.has_level(BeginCopyOp::traits.level)) return false;
+  if (!head || !request.only.empty()) return false;
   std::uint64_t size = copied_usage(names, *head).names();
   if (size > step_) return true;
   for (const InodeId file : files_below(names, *head)) size += names.inode(file)->chunks;
@@ -210,7 +204,7 @@ Task<Decision> SnapshotService::capture(CopyRequest request, bool in_steps, Inod
   const Journal::Condition is_frozen = [&]() -> Result<> {
     if (!still_possible()) return fail(Code::conflict, "{} was replaced meanwhile", request.source);
     if (Result<> frozen = freeze.check(); !frozen) return frozen;
-    return check_longest_path(state_, request, freeze.longest_path());
+    return check_longest_path(request, freeze.longest_path());
   };
   const Instant until = executor_.now() + kFreezeTime;
   while (true) {

@@ -79,7 +79,7 @@ Task<bus::LocateForRead::Reply> StaleReads::locate_for_read(bus::LocateForRead a
   const MasterState* there = co_await source_();
   if (caller.sender && !caller.sender->path.empty() && keys_ == nullptr)
     co_await fail(Code::unavailable, "a shadow gives no tickets: ask the master");
-  // An older client takes a special file for an empty one.
+  // A client that ignores `special` takes such a file for an empty one.
   if (const Inode* found = there->names().inode(ask.inode); found != nullptr && found->special != Special::none)
     co_return bus::LocateForRead::Reply{};
   const Inode* inode = co_await there->names().file(ask.inode);

@@ -36,10 +36,10 @@ Task<bus::ListTrash::Reply> TrashService::list(bus::ListTrash ask, bus::Caller) 
 
 Task<bus::FileInfo> TrashService::restore(bus::RestoreTrash ask, bus::Caller caller) {
   constexpr Duration kPutBackWithin = 10min;
-  RestoreOp op{ask.item, ask.path, ask.parents, ask.puts_back && state_.has_level(kLevelOfDeletionRules)};
-  // As in FileService::remove(): a repeat may reach a master with another default, or another level.
+  RestoreOp op{ask.item, ask.path, ask.parents, ask.puts_back};
+  // As in FileService::remove(): a repeat may reach a master with another default.
   const std::uint32_t digest = digest_of(op);
-  if (state_.has_level(kLevelOfDisplacing) && !ask.displaces.empty()) {
+  if (!ask.displaces.empty()) {
     if (ask.displaces.size() > 1 + companions_of(ask.path).size())
       co_await fail(Code::invalid_argument, "only {} and its journals can be displaced", ask.path);
     op.displaces = std::move(ask.displaces);

@@ -17,9 +17,9 @@ constexpr std::size_t kReportMax = 1024;
 
 // A writer reports right after a sync, so the report is missing if the last logged write precedes the overwrite. The
 // mtime shows that write unless a mount or a user has set it. Older log levels do not record it elsewhere.
-bool is_reported(const Inode& file, WallMs overwritten, bool may_be_dated_late, WallMs wall_lead) {
+bool is_reported(const Inode& file, WallMs overwritten, WallMs wall_lead) {
   if (!file.timed) return overwritten + wall_lead <= file.mtime;
-  return overwritten <= file.written || file.written == 0 || may_be_dated_late || MUTANT("mount_report_assumed");
+  return overwritten <= file.written || file.written == 0 || MUTANT("mount_report_assumed");
 }
 
 }  // namespace
@@ -61,7 +61,7 @@ void WrittenService::gather(const bus::ReportWritten::Written& written, const bu
   const std::uint64_t end = chunk->index * state_.chunk_size() + std::min(written.length, state_.chunk_size());
   // A snapshot records the size of a chunk that it shares, but not that bytes were overwritten before.
   const bool longer = leads && !chunk->shared() && written.length > 0 && end > file->size;
-  const bool reported = written.synced && is_reported(*file, written.overwritten_ms, ask.now_ms == 0, journal_.ahead());
+  const bool reported = written.synced && is_reported(*file, written.overwritten_ms, journal_.ahead());
   const bool changed = written.overwritten_ms != 0 && !reported;
   if (!longer && !changed) return;
   FileChange& change = files[chunk->inode];
@@ -79,7 +79,7 @@ WriteEvidence WrittenService::evidence_of(const Inode& file, const FileChange& c
     const std::optional<Chunk> chunk = state_.chunks().find(handle);
     return chunk && !is_of_epoch(state_.epoch(), handle, chunk->configuration.version);
   });
-  if (predates_restore && state_.level() >= kLevelOfRestorePoints) return WriteEvidence::lost_log();
+  if (predates_restore) return WriteEvidence::lost_log();
   const bool changed = change.changed_ms != 0;
   if (changed && change.keeps_mtime) return WriteEvidence::primary_report(file.ctime_ns);
   if (state_.mounts().all().empty()) return {};

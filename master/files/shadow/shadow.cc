@@ -106,6 +106,9 @@ Task<> Shadow::Parts::check_masters() {
         co_await endpoint.call(bus::Peer::at(one), std::move(hello), options).outcome();
     if (said && said->cluster == endpoint.cluster())
       co_await fail(Code::refused, "the master at {} answers: stop it permanently first", one);
+    if (!said && said.error().cause == Cause::other_protocol)
+      co_await fail(Code::refused, "the master at {} runs another version, but answers: stop it permanently first",
+                    one);
   }
 }
 

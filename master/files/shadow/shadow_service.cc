@@ -28,7 +28,8 @@ void ShadowService::serve(bus::Endpoint& endpoint) {
   endpoint.set_elsewhere([this](const bus::Peer& from, const bus::Envelope& header, const bus::Frames&) {
     const std::string text = fmt::format("this is a read-only shadow; send {} to its master, {}",
                                          header.kind.substr(0, 64), follower_.master());
-    endpoint_->decline(from, header, Error{Code::read_only, text, {}});
+    endpoint_->decline(
+        from, header, Error{.code = Code::read_only, .message = text, .advice = "connect to the master with --master"});
     return true;
   });
 }

@@ -13,7 +13,6 @@ Task<> VersionService::run() {
   while (true) {
     co_await executor_.sleep(1s);
     holds_.forget_lapsed(executor_.now());
-    if (state_.level() < kLevelOfVersions) continue;
     KeepReadFilesOp keep;
     for (const auto& [key, until] : holds_.all()) {
       if (is_due_soon(key.first)) keep.files.push_back(key.first);

@@ -59,11 +59,11 @@ void FrozenState::freeze_small_tables(const MasterState& state) {
   whole_[PieceKind::deletions] = tables.deletions.freeze();
   whole_[PieceKind::restored] = tables.restored.freeze();
   whole_[PieceKind::cuts] = tables.cuts.freeze();
-  if (state.level() >= kLevelOfLosses) whole_[PieceKind::losses] = tables.losses.freeze();
+  whole_[PieceKind::losses] = tables.losses.freeze();
   if (tables.confirmed_epoch > 1) put(whole_[PieceKind::confirmed_epoch], tables.confirmed_epoch);
   if (tables.order_lead > 0) put(whole_[PieceKind::order_lead], static_cast<std::uint64_t>(tables.order_lead));
 
-  stacked_[PieceKind::groups] = tables.groups.freeze(state.level() >= kLevelOfLosses);
+  stacked_[PieceKind::groups] = tables.groups.freeze();
   stacked_[PieceKind::claims] = tables.claims.freeze();
   stacked_[PieceKind::barred_files] = tables.names.trash().freeze_barred();
   stacked_[PieceKind::work] = tables.work.freeze();
@@ -100,7 +100,6 @@ void FrozenState::freeze_servers(const MasterState& state) {
     put(piece, static_cast<std::uint8_t>(one.learner));
     put_text(piece, one.address);
   }
-  if (state.tables_.level < 3) return;  // the program before is to read it
   std::string& names = whole_[PieceKind::names];
   put(names, state.tables_.level);
   for (const auto& [id, server] : state.tables_.servers) {
@@ -342,7 +341,7 @@ Result<> StateLoader::add_masters(std::string_view piece) {
 Result<> StateLoader::add_names(std::string_view piece) {
   ByteReader taker(piece);
   state_.tables_.level = taker.number<std::uint32_t>();
-  if (state_.tables_.level > kLevel)
+  if (!is_known_level(state_.tables_.level))
     return fail(Code::wrong_version, "it has level {}, this program reads up to {}: a newer program wrote it",
                 state_.tables_.level, kLevel);
   while (!taker.done()) {

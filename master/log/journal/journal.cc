@@ -30,13 +30,6 @@ WallMs Journal::now() {
 
 std::int64_t Journal::ahead() { return std::clamp<WallMs>(executor_.wall_now(), 0, MasterState::kShownMax) - now(); }
 
-Result<> Journal::may_write(const OpBody& body) const {
-  if (state_.has_level(level_of(body)) || std::holds_alternative<SetLevelOp>(body)) return {};
-  return fail(
-      Code::unknown_kind,
-      "the previous version could not read this change, so it is refused until you run `gfs-cli upgrade finalize`");
-}
-
 Task<Decision> Journal::commit(OpBody body, RequestId request, std::uint32_t digest,
                                std::shared_ptr<std::uint64_t> index) {
   return enqueue(std::move(body), request, digest, std::move(index), {});
@@ -50,7 +43,8 @@ Task<Decision> Journal::enqueue(OpBody body, RequestId request, std::uint32_t di
                                 std::shared_ptr<std::uint64_t> index, Condition condition) {
   Op op{{request, digest, now(), ahead()}, std::move(body)};
   if (name_of_ && !request.client.nil()) op.header.by = name_of_(request.client);
-  op.header.readers = state_.level() >= kLevelOfVersions && has_readers_();
+  op.header.readers = has_readers_();
+  if (state_.index() == 0) op.header.level = kLevel;
   std::string text = encode_op(op);
   if (std::optional<Decision> settled = state_.check(op)) {
     if (index) *index = settled->index;
@@ -59,11 +53,13 @@ Task<Decision> Journal::enqueue(OpBody body, RequestId request, std::uint32_t di
     if (!settled->ok()) co_await fail(settled->error());
     co_return *std::move(settled);
   }
-  if (guard_) co_await guard_();
-  co_await may_write(op.body);
+  co_await check_guard();
+  if (filter_) co_await filter_(op.body);
   if (((reserve_ != nullptr && reserve_->spent()) || group_is_short_()) && !frees_space(op.body))
-    co_await fail(Code::no_space,
-                  "the master's disk is full: until it has space again, only changes that free space are accepted");
+    co_await with_advice(
+        "free some space on the masters' own disks, which `health detail` names",
+        fail(Code::no_space,
+             "the master's disk is full: until it has space again, only changes that free space are accepted"));
   if (memory_ != nullptr) co_await memory_->check_growth(memory_growth(state_, op.body));
   // A larger record could be written, but not read back.
   if (text.size() > kRecordMax)

@@ -46,9 +46,6 @@ class Journal {
   using Condition = std::function<Result<>()>;
   Task<Decision> commit_if(Condition condition, OpBody body, RequestId request = {}, std::uint32_t digest = 0);
 
-  // unknown_kind: the program that used the log before could not read such an op, and one may go back to it.
-  Result<> may_write(const OpBody& body) const;
-
   // Space for the log when the disk is full. Before the first commit; outlives this.
   void use_reserve(LogReserve& reserve) { reserve_ = &reserve; }
   // While this returns true, the other masters of the group depend on their reserves.
@@ -61,6 +58,9 @@ class Journal {
   void name_clients(std::function<std::string(ClientId)> name) { name_of_ = std::move(name); }
   // Ops are refused with the guard's error while it returns one.
   void guard(std::function<Result<>()> guard) { guard_ = std::move(guard); }
+  Result<> check_guard() const { return guard_ ? guard_() : Result<>(); }
+  // The same for single ops, after the guard. May be empty.
+  void filter(std::function<Result<>(const OpBody&)> filter) { filter_ = std::move(filter); }
 
   // The master's time (MasterState::time_at).
   WallMs now();
@@ -106,6 +106,7 @@ class Journal {
   MasterState& state_;
   std::function<void(Error)> fatal_;
   std::function<Result<>()> guard_;
+  std::function<Result<>(const OpBody&)> filter_;
   std::function<bool()> group_is_short_ = [] { return false; };
   std::function<bool()> has_readers_ = [] { return false; };
   std::function<std::string(ClientId)> name_of_;

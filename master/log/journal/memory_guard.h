@@ -32,10 +32,12 @@ class MemoryGuard {
     if (bytes == 0) return {};
     const HeapUse heap = measure_();
     if (!exceeds({heap.used + bytes, heap.limit}, kFullPercent)) return {};
-    return fail(Code::no_space,
-                "the masters have no memory for this change: {} are in use, and the smallest master allows {}. Remove "
-                "files or snapshots, or add memory",
-                format_size(heap.used), format_size(heap.limit / 100 * kFullPercent));
+    return with_advice(
+        "remove files or snapshots and run `trash purge`, or give the masters more memory",
+        fail(Code::no_space,
+             "the masters have no memory for this change: {} are in use, and the smallest master allows {}. Remove "
+             "files or snapshots, or add memory",
+             format_size(heap.used), format_size(heap.limit / 100 * kFullPercent)));
   }
 
  private:

@@ -32,6 +32,8 @@ bool frees_space(const OpBody& body) {
   // A truncation through an open file begins with a claim.
   if (const auto* claim = std::get_if<ClaimFileOp>(&body)) return claim->request.from == bus::SetSize::kNowhere;
   if (const auto* holds = std::get_if<HoldPacksOp>(&body)) return !holds->backup;
+  // Nothing can be removed before the level is raised.
+  if (is_one_of<SetLevelOp>(body)) return true;
   return is_one_of<RemoveOp, ExpireOp, PurgeOp, TruncateOp, CloseClientOp, RemoveSnapshotOp, TrimHeadOp, CloseMountOp,
                    SetExpiryOp, ExpireFilesOp, RemoveCursorOp, RemoveGroupOp, DropFileOp, RemoveFileOp,
                    RemoveProcessedOp, KeepReadFilesOp, LapseClaimsOp, NoteCutOp>(body);

@@ -8,7 +8,7 @@ namespace gfs::master {
 
 // Sets the masters of the group (bus::MasterInfo). Voters come and go one at a time.
 struct SetMastersOp {
-  static constexpr OpTraits traits{"set_masters", 2};
+  static constexpr OpTraits traits{"set_masters"};
   std::vector<bus::MasterInfo> masters;
   GFS_FIELDS(masters);
 };

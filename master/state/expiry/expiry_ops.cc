@@ -35,7 +35,7 @@ bool is_still_due(const StateUpdate& update, const ExpireFilesOp& op, std::span<
 void note_missed(StateUpdate& update, const ExpireFilesOp& op, InodeId name) {
   using enum DeletionRecords::Kind;
   const std::vector<std::string> groups = update.arrivals().note_expiring(name);
-  if (update.tables.level < kLevelOfDeletionRules) return;
+  if (!update.rules().records_deletions) return;
   const auto note = [&](DeletionRecords::Kind kind, const std::string& reader) {
     update.tables.deletions.note_loss({kind, update.names.path_of(op.directory), reader}, 1, update.now);
   };
@@ -84,7 +84,7 @@ Decision apply_op(StateUpdate& update, const ExpireFilesOp& op) {
   Decision decision;
   std::size_t path_bytes = 0;
   const auto follows = [&](const ExpireFilesOp::File& file) {
-    return file.follows && update.tables.level >= kLevelOfDeletionRules;
+    return file.follows && update.rules().expires_companions;
   };
   bool is_due = false;
   for (auto file = op.files.begin(); file != op.files.end(); ++file) {
@@ -100,7 +100,7 @@ Decision apply_op(StateUpdate& update, const ExpireFilesOp& op) {
            !awaits_upload(names, parent)) {
       const InodeId emptied = std::exchange(parent, names.inode(parent)->parent);
       // An undelete would create it with the access of its parent.
-      const bool is_kept = update.tables.level >= kLevelOfDeletionRules && !has_inherited_access(names, emptied);
+      const bool is_kept = update.rules().keeps_directory_rules && !has_inherited_access(names, emptied);
       path_bytes += discard_name(update, emptied,
                                  is_kept ? update.trash_period(parent, op.keep) : TrashPeriod{update.now, 0}, decision);
     }
@@ -114,8 +114,8 @@ std::size_t discard_name(StateUpdate& update, InodeId name, TrashPeriod period, 
   const NamePlace at{update.names.inode(name)->parent, std::string_view(path).substr(path.rfind('/') + 1), path};
   const InodeId file = update.names.resolve(name);
   const RemovedTree removed = discard_entry(update.names, at, period, update.shown);
-  if (update.tables.level >= kLevelOfBarredFiles && update.state.check_file(file) &&
-      count_live_names(update.names, file) == 0 && !MUTANT("removed_input_stays_writable"))
+  if (update.rules().bars_removed_files && update.state.check_file(file) && count_live_names(update.names, file) == 0 &&
+      !MUTANT("removed_input_stays_writable"))
     update.names.trash().barred().insert(file, 0);
   for (const InodeId gone : removed.files) (void)update.drop_chunks(gone, 0);
   decision.files += removed.what.files;

@@ -8,7 +8,7 @@ namespace gfs::master {
 
 // Sets the limits of a directory (ExpiryRule). `inherit` removes its rule.
 struct SetExpiryOp {
-  static constexpr OpTraits traits{"set_expiry", kLevelOfExpiry};
+  static constexpr OpTraits traits{"set_expiry"};
   std::string path;
   WallMs age = 0;
   std::uint64_t bytes = 0;
@@ -21,7 +21,7 @@ void report(EventBuilder& events, const SetExpiryOp& op, const Decision& decisio
 
 // Removes those of the files that the directory's rule still makes due, and the directories that this leaves empty.
 struct ExpireFilesOp {
-  static constexpr OpTraits traits{"expire_files", kLevelOfExpiry};
+  static constexpr OpTraits traits{"expire_files"};
   struct File {
     InodeId inode;
     WallMs from = 0;       // ages_from(); a file that has been written since is skipped

@@ -65,7 +65,7 @@ std::uint32_t count_directory_links(const Namespace& names, InodeId directory) {
 // Overwrites and appends bypass the master, and an open must keep expiry from removing its file.
 bool may_open_under_lease(const MasterState& state, const bus::InodeRecord& record) {
   const Inode& inode = *state.names().inode(record.inode);
-  if (state.level() < kLevelOfSubtreeLeases || !inode.is_regular() || record.links != 1) return false;
+  if (!inode.is_regular() || record.links != 1) return false;
   const bool is_written = inode.incomplete || state.claims().since(record.inode);
   if (inode.appends || (is_written && !MUTANT("lease_covers_claimed_file"))) return false;
   return expiry_holder(state, record.parent).value == 0;
@@ -107,7 +107,7 @@ bus::InodeRecord record_of(const MasterState& state, InodeId id) {
     record.offset = part->offset;
   }
   record.appends = inode.appends;
-  record.takes_claims = state.level() >= kLevelOfVersions;
+  record.takes_claims = true;
   record.watched = info.watched;
   record.xattrs = !names.xattrs().find(id).empty();
   record.read_only = names.is_in_snapshot(id);

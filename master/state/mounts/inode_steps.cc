@@ -26,8 +26,7 @@ MountBatch::Applied MountBatch::set(const Step& step) {
     if (Result<> room = reserves ? check_growth(names_, step.inode, before, step.size) : Result<>(); !room)
       return fail(std::move(room));
     touch(step.inode);
-    if (reserves && step.size > before && names_.inode(step.inode)->appends &&
-        update_.tables.level >= kLevelOfRangeCalls)
+    if (reserves && step.size > before && names_.inode(step.inode)->appends && update_.rules().marks_unpadded_reserves)
       names_.inodes().change(step.inode)->unpadded = true;
     update_.resize_written(step.inode, std::max(before, step.size), step.offset < before);
   }

@@ -76,7 +76,7 @@ MountBatch::Applied MountBatch::apply_step(const Step& step) {
     case Step::Kind::xattr:
       return set_xattr(step);
     case Step::Kind::claim:
-      if (update_.tables.level >= kLevelOfVersions) return claim(step);
+      if (update_.rules().has_versions) return claim(step);
   }
   return fail(Code::invalid_argument, "the kind {} of a step is unknown", static_cast<int>(step.kind));
 }

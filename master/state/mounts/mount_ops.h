@@ -9,7 +9,7 @@
 namespace gfs::master {
 
 struct OpenMountOp {
-  static constexpr OpTraits traits{"open_mount", kLevelOfMounts};
+  static constexpr OpTraits traits{"open_mount"};
   std::uint64_t mount = 0;
   std::string key, host, mountpoint, directory;
   bool limited = false;  // the key is limited to a directory
@@ -21,7 +21,7 @@ Decision apply_op(StateUpdate& update, const OpenMountOp& op);
 
 // Ends a session whose locks need no fence. conflict: its locks are revoked and not released yet.
 struct CloseMountOp {
-  static constexpr OpTraits traits{"close_mount", kLevelOfMounts};
+  static constexpr OpTraits traits{"close_mount"};
   std::uint64_t mount = 0;
   GFS_FIELDS(mount);
 };
@@ -29,7 +29,7 @@ Decision apply_op(StateUpdate& update, const CloseMountOp& op);
 
 // Records that these sessions are in use, so that the next leader knows for how long the others have been silent.
 struct RenewMountsOp {
-  static constexpr OpTraits traits{"renew_mounts", kLevelOfMounts};
+  static constexpr OpTraits traits{"renew_mounts"};
   std::vector<std::uint64_t> mounts;
   GFS_FIELDS(mounts);
 };
@@ -37,7 +37,7 @@ Decision apply_op(StateUpdate& update, const RenewMountsOp& op);
 
 // See bus::MountApply. The decision has a BatchOutcome.
 struct MountBatchOp {
-  static constexpr OpTraits traits{"mount_batch", kLevelOfMounts};
+  static constexpr OpTraits traits{"mount_batch"};
   std::uint64_t mount = 0, term = 0, number = 0;
   std::vector<bus::MountStep> steps;
   std::string key;
@@ -55,7 +55,7 @@ Decision apply_op(StateUpdate& update, const MountBatchOp& op);
 
 // The first step of a fence (lock_fence.h): begins the session's next term, unless its locks are revoked already.
 struct RevokeLocksOp {
-  static constexpr OpTraits traits{"revoke_locks", kLevelOfMounts};
+  static constexpr OpTraits traits{"revoke_locks"};
   std::uint64_t mount = 0;
   GFS_FIELDS(mount);
 };
@@ -63,7 +63,7 @@ Decision apply_op(StateUpdate& update, const RevokeLocksOp& op);
 
 // The last step of a fence: releases the revoked locks. conflict: the session has none in this term.
 struct ReleaseLocksOp {
-  static constexpr OpTraits traits{"release_locks", kLevelOfMounts};
+  static constexpr OpTraits traits{"release_locks"};
   std::uint64_t mount = 0, term = 0;
   bool close = false;                   // the session ends, too, unless locks remain
   std::vector<InodeId> remaining = {};  // in order: the files that could not be frozen, and whose locks stay revoked

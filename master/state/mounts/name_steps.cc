@@ -63,7 +63,7 @@ MountBatch::Applied MountBatch::remove(const Step& step) {
   if (is_directory && old.size > 0) return fail(Code::not_empty, "{} is not empty", entry->path);
   TrashPeriod kept = is_directory ? TrashPeriod() : trash_period(step, *entry);
   // An undelete creates missing directories, so the trash keeps only those that would come back differently.
-  if (is_directory && update_.tables.level >= kLevelOfDeletionRules) {
+  if (is_directory && update_.rules().keeps_directory_rules) {
     if (has_own_rules(update_.state, entry->inode)) {
       kept = update_.trash_period_of(entry->inode, update_.trash_period(entry->directory, op_.keep), op_.keep);
     } else if (!has_inherited_access(names_, entry->inode)) {
@@ -113,7 +113,7 @@ Result<> MountBatch::check_move(const Entry& from, const Entry& to) const {
 }
 
 bool MountBatch::announces(const Step& step) const {
-  if ((step.flags & (Step::kFinished | Step::kUnfinished)) != 0 && update_.state.level() >= kLevelOfLosses)
+  if ((step.flags & (Step::kFinished | Step::kUnfinished)) != 0 && update_.rules().announces_by_flags)
     return (step.flags & Step::kFinished) != 0;
   return step.kind == Step::Kind::link || (step.flags & Step::kNoReplace) == 0;
 }

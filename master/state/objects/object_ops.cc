@@ -56,7 +56,7 @@ Result<> check_room_with_parents(const Namespace& names, std::string_view path, 
 // directory. A directory also takes the mode there, so that the group can work in it.
 bus::Attributes inherited_attributes(const StateUpdate& update, std::string_view path, FileType type) {
   constexpr std::uint32_t kSetUserId = 04000, kSetGroupId = 02000;
-  if (update.tables.level < kLevelOfTags) return {};
+  if (!update.rules().inherits_object_owner) return {};
   const Namespace& names = update.names;
   const auto given = [](std::uint32_t id) { return id == Owner::kNone ? bus::Attributes::kKeep : std::int64_t{id}; };
   const Result<InodeId> old = names.find(path);
@@ -111,7 +111,7 @@ Decision mark_directory(StateUpdate& update, std::string_view path, std::string_
   Xattrs wanted = read_xattrs(names, *directory).value_or(Xattrs());
   const Xattrs before = wanted;
   wanted[std::string(name)] = value;
-  if (name == bus::kObjectXattr && update.tables.level >= kLevelOfTags) wanted.erase(std::string(bus::kTagsXattr));
+  if (name == bus::kObjectXattr && update.rules().has_tags) wanted.erase(std::string(bus::kTagsXattr));
   if (!tags.empty()) wanted[std::string(bus::kTagsXattr)] = tags;
   if (Result<> set = wanted == before ? Result<>() : write_xattrs(names, *directory, wanted); !set)
     return refusal(std::move(set).error());
@@ -208,7 +208,7 @@ void prune_directories(StateUpdate& update, std::string_view top, std::string_vi
     if (names.inode(directory)->size > 0 || find_xattr(names, directory, bus::kImplicitXattr).empty() ||
         !find_xattr(names, directory, bus::kObjectXattr).empty() || is_referenced(update.state, directory))
       return;
-    if (update.tables.level >= kLevelOfDeletionRules && !has_default_access(update, path, directory)) return;
+    if (update.rules().keeps_directory_rules && !has_default_access(update, path, directory)) return;
     (void)discard_entry(names, *names.place(path), {update.now, 0}, update.shown);
   }
 }
@@ -285,7 +285,7 @@ Decision apply_op(StateUpdate& update, const RemoveFileOp& op) {
     return refusal(std::move(changeable).error());
   if (ask.target == directory) {
     (void)change_xattr(update.names, *found, bus::kObjectXattr, {});
-    if (update.tables.level >= kLevelOfTags) (void)change_xattr(update.names, *found, bus::kTagsXattr, {});
+    if (update.rules().has_tags) (void)change_xattr(update.names, *found, bus::kTagsXattr, {});
     (void)change_xattr(update.names, *found, bus::kImplicitXattr, kMarkValue);
     update.events.changed(*found, "attributes");
     prune_directories(update, ask.top, *path);

@@ -8,7 +8,7 @@ namespace gfs::master {
 
 // Begins a file whose parent may be missing, and keeps it for at least `keep`.
 struct BeginObjectOp {
-  static constexpr OpTraits traits{"begin_object", kLevelOfObjects};
+  static constexpr OpTraits traits{"begin_object"};
   BeginFileOp file;
   WallMs keep = 0;
   GFS_FIELDS(file, keep);
@@ -17,22 +17,18 @@ Decision apply_op(StateUpdate& update, const BeginObjectOp& op);
 
 // `keep` and `replicas`: as in FinishPackOp. `frozen`: as in SnapshotOp, for the source of a copy.
 struct CommitFileOp {
-  static constexpr OpTraits traits{"commit_file", kLevelOfObjects};
+  static constexpr OpTraits traits{"commit_file"};
   bus::CommitFile request;
   WallMs keep = 0;
   std::uint32_t replicas = 0;
   std::uint64_t frozen = 0;
   GFS_FIELDS(request, keep, replicas, frozen);
 };
-inline std::uint32_t needed_level(const CommitFileOp& op) {
-  const bool has_tags = !op.request.tags.empty() || op.request.content == bus::CommitFile::Content::tags;
-  return has_tags ? kLevelOfTags : kLevelOfObjects;
-}
 std::optional<Decision> already_done(const MasterState& state, const CommitFileOp& op);
 Decision apply_op(StateUpdate& update, const CommitFileOp& op);
 
 struct RemoveFileOp {
-  static constexpr OpTraits traits{"remove_file", kLevelOfObjects};
+  static constexpr OpTraits traits{"remove_file"};
   bus::RemoveFile request;
   WallMs keep = 0;  // as in RemoveOp
   GFS_FIELDS(request, keep);

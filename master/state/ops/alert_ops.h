@@ -7,7 +7,7 @@ namespace gfs::master {
 
 // Notes that an operator was told of a health code, or has muted it. Both are the master's time; 0: not any more.
 struct NoteAlertOp {
-  static constexpr OpTraits traits{"note_alert", 4};
+  static constexpr OpTraits traits{"note_alert"};
   std::string code;
   WallMs told = -1, muted_until = -1;  // -1: as before
   GFS_FIELDS(code, told, muted_until);

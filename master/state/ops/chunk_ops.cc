@@ -24,7 +24,7 @@ Decision apply_op(StateUpdate& update, const AllocateChunkOp& op) {
   // The file will get at least this long, though the master learns the size only later.
   const std::uint64_t size = std::max(inode->size, op.index * update.state.chunk_size() + 1);
   Result<> room = check_growth(update.names, op.inode, inode->size, std::max(size, inode->size + 1));
-  if (room && update.tables.level >= kLevelOfTags)
+  if (room && update.rules().limits_uploads)
     room = check_upload_growth(update.names, op.inode, update.now + MasterState::kUnfinishedKept);
   if (!room) return refusal(std::move(room).error());
   update.names.unfinished().extend(op.inode, update.now + MasterState::kUnfinishedKept);

@@ -5,12 +5,12 @@
 
 namespace gfs::master {
 
-// From kLevelOfSharedCommits on, servers may hold empty chunks with this many handles beyond the last logged one.
+// Servers may hold empty chunks with this many handles beyond the last logged one.
 inline constexpr std::uint64_t kHandlesAhead = 4;
 
 // Gives the file a chunk at the index. If it has one, nothing changes and the handle stays unused.
 struct AllocateChunkOp {
-  static constexpr OpTraits traits{"allocate_chunk", 1};
+  static constexpr OpTraits traits{"allocate_chunk"};
   InodeId inode;
   std::uint32_t index = 0;
   ChunkHandle handle;
@@ -21,16 +21,13 @@ struct AllocateChunkOp {
   std::size_t unused_fields() const { return unordered || active ? 0 : 2; }
   GFS_FIELDS(inode, index, handle, members, primary, unordered, active);
 };
-inline std::uint32_t needed_level(const AllocateChunkOp& op) {
-  return op.unused_fields() > 0 ? 1 : kLevelOfSharedCommits;
-}
 Decision apply_op(StateUpdate& update, const AllocateChunkOp& op);
 void remember(EventBuilder& events, const AllocateChunkOp& op);
 void report(EventBuilder& events, const AllocateChunkOp& op, const Decision& decision);
 
 // Compare-and-swap: fails unless the chunk still has version `from`. The new version is from + 1.
 struct ReconfigureOp {
-  static constexpr OpTraits traits{"reconfigure", 1};
+  static constexpr OpTraits traits{"reconfigure"};
   ChunkHandle handle;
   Version from;
   std::vector<ServerId> members;
@@ -49,7 +46,7 @@ void report(EventBuilder& events, const ReconfigureOp& op, const Decision& decis
 // doubt, and every member that acknowledged alone before has promised to stop. Logged for every version before any
 // client learns where to write in it.
 struct ActivateOp {
-  static constexpr OpTraits traits{"activate", 1};
+  static constexpr OpTraits traits{"activate"};
   ChunkHandle handle;
   Version version;
   GFS_FIELDS(handle, version);
@@ -60,7 +57,7 @@ void report(EventBuilder& events, const ActivateOp& op, const Decision& decision
 
 // Every member of the version has the seal. conflict if the chunk has another version by now.
 struct SealChunkOp {
-  static constexpr OpTraits traits{"seal", 1};
+  static constexpr OpTraits traits{"seal"};
   ChunkHandle handle;
   Version version;
   std::uint64_t length = 0;

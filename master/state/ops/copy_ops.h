@@ -9,7 +9,7 @@ namespace gfs::master {
 // Fixes the moment that the copy shows. The leader logs it only while all chunks of the source are frozen. The fields are
 // those of CopyRequest. conflict: another copy is pending, or the source is not `inode`.
 struct BeginCopyOp {
-  static constexpr OpTraits traits{"begin_copy", 6};
+  static constexpr OpTraits traits{"begin_copy"};
   std::string source, target;
   bool named = false;
   InodeId inode;
@@ -24,7 +24,7 @@ Decision apply_op(StateUpdate& update, const BeginCopyOp& op);
 
 // Copies about `limit` more names and chunks. conflict: `head` is not that of the pending copy.
 struct ContinueCopyOp {
-  static constexpr OpTraits traits{"continue_copy", 6};
+  static constexpr OpTraits traits{"continue_copy"};
   InodeId head;
   std::uint32_t limit = 0;
   GFS_FIELDS(head, limit);
@@ -34,7 +34,7 @@ Decision apply_op(StateUpdate& update, const ContinueCopyOp& op);
 // Gives the pending copy its name. If the target is taken by now, or a quota forbids it, the op deletes the copy and
 // refuses. conflict: `head` is not that of a complete pending copy. `Decision::handle` is the number of its chunks.
 struct FinishCopyOp {
-  static constexpr OpTraits traits{"finish_copy", 6};
+  static constexpr OpTraits traits{"finish_copy"};
   InodeId head;
   std::string path;  // of the source, for the event
   GFS_FIELDS(head, path);
@@ -44,7 +44,7 @@ void report(EventBuilder& events, const FinishCopyOp& op, const Decision& decisi
 
 // See bus::SetSnapshotSchedule.
 struct SetScheduleOp {
-  static constexpr OpTraits traits{"set_schedule", 6};
+  static constexpr OpTraits traits{"set_schedule"};
   std::string path;
   WallMs every = 0;
   std::uint32_t keep = 0;
@@ -56,7 +56,7 @@ Decision apply_op(StateUpdate& update, const SetScheduleOp& op);
 void report(EventBuilder& events, const SetScheduleOp& op, const Decision& decision);
 
 struct LockSnapshotsOp {
-  static constexpr OpTraits traits{"lock_snapshots", kLevelOfDeletionRules};
+  static constexpr OpTraits traits{"lock_snapshots"};
   bus::LockSnapshots request;
   GFS_FIELDS(request);
 };

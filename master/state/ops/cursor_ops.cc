@@ -20,11 +20,6 @@ void apply_report(CursorStatus& status, const SetCursorOp::Report& report, const
 
 }  // namespace
 
-std::uint32_t needed_level(const SetCursorOp& op) {
-  if (!op.path.empty()) return kLevelOfCursorPaths;
-  return op.report == SetCursorOp::Report() ? SetCursorOp::traits.level : 6;
-}
-
 Result<> precheck(const MasterState& state, const SetCursorOp& op) {
   Result<> possible = state.cursors().check(op.name, op.advance);
   if (possible) possible = state.cursors().check_scope(op.name, op.report.scope);

@@ -6,12 +6,9 @@
 
 namespace gfs::master {
 
-// The log level at which a cursor belongs to a path.
-inline constexpr std::uint32_t kLevelOfCursorPaths = 7;
-
 // Sets the named position of an event consumer. `advance`: only forwards, and only if the cursor exists.
 struct SetCursorOp {
-  static constexpr OpTraits traits{"set_cursor", 1};
+  static constexpr OpTraits traits{"set_cursor"};
   std::string name;
   bus::EventPosition at;
   bool advance = false;
@@ -43,12 +40,11 @@ struct SetCursorOp {
         .unpack(in);
   }
 };
-std::uint32_t needed_level(const SetCursorOp& op);
 Result<> precheck(const MasterState& state, const SetCursorOp& op);
 Decision apply_op(StateUpdate& update, const SetCursorOp& op);
 
 struct RemoveCursorOp {
-  static constexpr OpTraits traits{"remove_cursor", 1};
+  static constexpr OpTraits traits{"remove_cursor"};
   std::string name;
   GFS_FIELDS(name);
 };

@@ -44,7 +44,7 @@ Result<> precheck(const MasterState& state, const BeginEpochOp& op) {
 Decision apply_op(StateUpdate& update, const BeginEpochOp& op) {
   Result<> possible = precheck(update.state, op);
   if (!possible) return refusal(std::move(possible).error());
-  if (update.tables.level >= kLevelOfRestorePoints) record_restore(update, op.epoch);
+  if (update.rules().has_restore_points) record_restore(update, op.epoch);
   update.tables.epoch = op.epoch;
   update.tables.disks.clear();  // what a restored master remembers of disks is older than they are
   update.names.inodes().skip(inodes_of(update.tables.epoch));

@@ -18,7 +18,7 @@ namespace {
 // Only ReplicaSearch truncates a chunk without giving it a version of this epoch first.
 bool is_repeated_after_restore(const MasterState& state, const TruncateOp& op) {
   const EndedChunk chunk = op.partly && !op.ended.empty() ? op.ended.front() : EndedChunk{op.cut, op.version};
-  return state.level() >= kLevelOfObjects && chunk.handle.value != 0 &&
+  return state.rules().detects_repeated_cuts && chunk.handle.value != 0 &&
          !is_of_epoch(state.epoch(), chunk.handle, chunk.version);
 }
 
@@ -30,7 +30,7 @@ void order_before_restore(StateUpdate& update, InodeId file, WallMs before) {
 
 // The mtime changes only for the first finding, and not if another size already shows the change.
 void note_lost_overwrite(StateUpdate& update, InodeId file, WallMs order_before) {
-  if (update.tables.level < kLevelOfRestorePoints) return;
+  if (!update.rules().has_restore_points) return;
   update.report_change(file);
   Inode* inode = update.names.inodes().change(file);
   if (RestoredOrder(update.tables.restored.cut().order).precedes_lost_log(order_before))
@@ -122,7 +122,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   update.chunks.cut(cut, rest);
   // Readers may have seen bytes beyond the logged size, above all in a log.
   const bool may_lose_bytes = update.drop_chunks(op.inode, first) > 0 || (inode->appends && last && !last->sealed);
-  const bool loses_content = may_lose_bytes && update.tables.level >= kLevelOfUnsyncedRevisions;
+  const bool loses_content = may_lose_bytes && update.rules().revises_unsynced_bytes;
   inode->chunks = update.chunks.end(op.inode);
   // The time of the restore would make the file seem newer than its copy in a mirror.
   const bool is_repeated = is_repeated_after_restore(update.state, op);
@@ -134,8 +134,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   if (op.size == 0 && begin > 0) trim_head(update.names, op.inode, 0);
   update.names.retention().cut(op.inode, inode->chunks);
   const std::uint64_t before = inode->size;
-  if (inode->appends && length > before && !is_repeated && update.tables.level >= kLevelOfPadding)
-    inode->unpadded = true;
+  if (inode->appends && length > before && !is_repeated && update.rules().marks_unpadded_cuts) inode->unpadded = true;
   update.names.resize(op.inode, length);
   if (length < before || loses_content) {
     update.note_content(op.inode, StateUpdate::Content::rewritten);

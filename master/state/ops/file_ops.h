@@ -7,7 +7,7 @@
 namespace gfs::master {
 
 struct SetSizeOp {
-  static constexpr OpTraits traits{"set_size", 1};
+  static constexpr OpTraits traits{"set_size"};
   InodeId inode;
   std::uint64_t size = 0;
   bool changed = false;   // bytes that the file had before have changed
@@ -42,10 +42,6 @@ struct SetSizeOp {
         .unpack(in);
   }
 };
-inline std::uint32_t needed_level(const SetSizeOp& op) {
-  if (op.writing) return kLevelOfFileJobs;
-  return op.evidence.is_of_writer() ? SetSizeOp::traits.level : kLevelOfMounts;
-}
 Result<> precheck(const MasterState& state, const SetSizeOp& op);
 Decision apply_op(StateUpdate& update, const SetSizeOp& op);
 
@@ -60,7 +56,7 @@ struct EndedChunk {
 // `version`, and the primaries of all dropped chunks have ended them. conflict if one of these chunks has been replaced
 // or has another version by now (data acknowledged there would be lost), or if the path names another file.
 struct TruncateOp {
-  static constexpr OpTraits traits{"truncate", 1};
+  static constexpr OpTraits traits{"truncate"};
   std::string path;
   InodeId inode;
   std::uint64_t size = 0;
@@ -72,9 +68,6 @@ struct TruncateOp {
   // Without a path, the file may be in the trash.
   bool by_inode() const { return path.empty() && inode.value != 0; }
 };
-inline std::uint32_t needed_level(const TruncateOp& op) {
-  return op.by_inode() ? kLevelOfMounts : TruncateOp::traits.level;
-}
 Result<> precheck(const MasterState& state, const TruncateOp& op);
 Decision apply_op(StateUpdate& update, const TruncateOp& op);
 void report(EventBuilder& events, const TruncateOp& op, const Decision& decision);
@@ -82,7 +75,7 @@ void report(EventBuilder& events, const TruncateOp& op, const Decision& decision
 // A truncation is about to cut `chunk` (unfinished_cuts.h). The file's next complete TruncateOp removes this note, and so
 // does this op without a chunk.
 struct NoteCutOp {
-  static constexpr OpTraits traits{"note_cut", kLevelOfNotedCuts};
+  static constexpr OpTraits traits{"note_cut"};
   InodeId inode;
   std::uint64_t size = 0;
   ChunkHandle chunk = {};
@@ -94,7 +87,7 @@ Decision apply_op(StateUpdate& update, const NoteCutOp& op);
 
 // The file accepts record appends from now on. Each of its chunks is sealed before it gets a successor.
 struct MarkAppendOp {
-  static constexpr OpTraits traits{"mark_append", 1};
+  static constexpr OpTraits traits{"mark_append"};
   InodeId inode;
   std::uint32_t first = 0;  // an empty file without chunks begins at this chunk, as if the earlier ones had expired
 
@@ -108,14 +101,13 @@ struct MarkAppendOp {
     return bus::named_fields<Later>("inode", inode, "first", first).unpack(in);
   }
 };
-inline std::uint32_t needed_level(const MarkAppendOp& op) { return op.first > 0 ? 6 : MarkAppendOp::traits.level; }
 Decision apply_op(StateUpdate& update, const MarkAppendOp& op);
 void remember(EventBuilder& events, const MarkAppendOp& op);
 void report(EventBuilder& events, const MarkAppendOp& op, const Decision& decision);
 
 // Begins a file without a name (bus::BeginFile). The fields are those of CreateFileOp.
 struct BeginFileOp {
-  static constexpr OpTraits traits{"begin_file", 2};
+  static constexpr OpTraits traits{"begin_file"};
   std::string path;
   std::uint32_t replicas = 0;
   bool unasked = false;
@@ -125,7 +117,7 @@ Decision apply_op(StateUpdate& update, const BeginFileOp& op);
 
 // Gives it its name. `keep`: of what it replaces, as in RemoveOp.
 struct FinishFileOp {
-  static constexpr OpTraits traits{"finish_file", 2};
+  static constexpr OpTraits traits{"finish_file"};
   InodeId inode;
   std::string path;
   std::uint64_t size = 0;
@@ -137,7 +129,7 @@ struct FinishFileOp {
 Decision apply_op(StateUpdate& update, const FinishFileOp& op);
 
 struct DropFileOp {
-  static constexpr OpTraits traits{"drop_file", 2};
+  static constexpr OpTraits traits{"drop_file"};
   InodeId inode;
   GFS_FIELDS(inode);
 };

@@ -7,7 +7,7 @@
 namespace gfs::master {
 
 Result<> precheck(const MasterState&, const SetLevelOp& op) {
-  if (op.level <= kLevel) return {};
+  if (is_known_level(op.level)) return {};
   return fail(Code::invalid_argument, "level {} is unknown: this program writes up to {}", op.level, kLevel);
 }
 

@@ -5,9 +5,9 @@
 
 namespace gfs::master {
 
-// Raises the log's level: from here on older programs cannot read it.
+// Raises the log's level (replay_rules.h).
 struct SetLevelOp {
-  static constexpr OpTraits traits{"set_level", 3};
+  static constexpr OpTraits traits{"set_level"};
   std::uint32_t level = 0;
   GFS_FIELDS(level);
 };
@@ -16,7 +16,7 @@ Decision apply_op(StateUpdate& update, const SetLevelOp& op);
 
 // The client will repeat no request any more: its session is dropped.
 struct CloseClientOp {
-  static constexpr OpTraits traits{"close_client", 1};
+  static constexpr OpTraits traits{"close_client"};
   ClientId client;
   GFS_FIELDS(client);
 };

@@ -64,7 +64,7 @@ Decision apply_op(StateUpdate& update, const MakeDirectoryOp& op) {
   if (!made) return refusal(std::move(made).error());
   // A fetch creates a directory in there before it keeps a version.
   const std::size_t kept = op.path.find(fmt::format("/{}/", kFetchKeptName));
-  if (kept != std::string::npos && update.tables.level >= kLevelOfKeptVersions) {
+  if (kept != std::string::npos && update.rules().records_kept_versions) {
     const std::string path = op.path.substr(0, kept + 1 + kFetchKeptName.size());
     update.tables.deletions.note_kept_versions(update.names, path, update.now);
   }

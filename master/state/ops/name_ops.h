@@ -6,7 +6,7 @@
 namespace gfs::master {
 
 struct CreateFileOp {
-  static constexpr OpTraits traits{"create", 1};
+  static constexpr OpTraits traits{"create"};
   std::string path;
   std::uint32_t replicas = 0;
   bool unasked = false;   // `replicas` is the cluster's default: a rule of the directory overrides it
@@ -26,14 +26,11 @@ struct CreateFileOp {
         .unpack(in);
   }
 };
-inline std::uint32_t needed_level(const CreateFileOp& op) {
-  return op.complete ? kLevelOfFileJobs : CreateFileOp::traits.level;
-}
 Result<> precheck(const MasterState& state, const CreateFileOp& op);
 Decision apply_op(StateUpdate& update, const CreateFileOp& op);
 
 struct MakeDirectoryOp {
-  static constexpr OpTraits traits{"mkdir", 1};
+  static constexpr OpTraits traits{"mkdir"};
   std::string path;
   bool parents = false;
   GFS_FIELDS(path, parents);
@@ -45,7 +42,7 @@ void remember(EventBuilder& events, const MakeDirectoryOp& op);
 void report(EventBuilder& events, const MakeDirectoryOp& op, const Decision& decision);
 
 struct RenameOp {
-  static constexpr OpTraits traits{"rename", 1};
+  static constexpr OpTraits traits{"rename"};
   std::string source, target;
   bool replace = false;
   WallMs keep = 0;          // of what is replaced, as in RemoveOp
@@ -75,7 +72,7 @@ Result<> precheck(const MasterState& state, const RenameOp& op);
 Decision apply_op(StateUpdate& update, const RenameOp& op);
 
 struct RemoveOp {
-  static constexpr OpTraits traits{"remove", 1};
+  static constexpr OpTraits traits{"remove"};
   std::string path;
   bool recursive = false;
   WallMs keep = 0;  // time in the trash, unless a directory's rule says otherwise; 0: none, whatever the rule says
@@ -86,7 +83,7 @@ Decision apply_op(StateUpdate& update, const RemoveOp& op);
 
 // `link`: where it points. `keep` as above.
 struct MakeLinkOp {
-  static constexpr OpTraits traits{"make_link", 2};
+  static constexpr OpTraits traits{"make_link"};
   std::string path, link;
   bool replace = false;
   WallMs keep = 0;
@@ -97,7 +94,7 @@ Result<> precheck(const MasterState& state, const MakeLinkOp& op);
 Decision apply_op(StateUpdate& update, const MakeLinkOp& op);
 
 struct SetAttributesOp {
-  static constexpr OpTraits traits{"set_attributes", 2};
+  static constexpr OpTraits traits{"set_attributes"};
   std::string path;
   bus::Attributes attributes;
   GFS_FIELDS(path, attributes);

@@ -7,7 +7,7 @@ namespace gfs::master {
 
 // Applies to future configurations. The existing ones are changed one by one.
 struct SetPolicyOp {
-  static constexpr OpTraits traits{"set_policy", 1};
+  static constexpr OpTraits traits{"set_policy"};
   std::string path;
   bus::AckMode ack = bus::AckMode::all;
   GFS_FIELDS(path, ack);
@@ -17,7 +17,7 @@ Decision apply_op(StateUpdate& update, const SetPolicyOp& op);
 void report(EventBuilder& events, const SetPolicyOp& op, const Decision& decision);
 
 struct SetDirectoryPolicyOp {
-  static constexpr OpTraits traits{"set_directory_policy", 1};
+  static constexpr OpTraits traits{"set_directory_policy"};
   std::string path;
   bus::Policy policy;  // kKeep: unchanged
   GFS_FIELDS(path, policy);
@@ -29,7 +29,7 @@ void report(EventBuilder& events, const SetDirectoryPolicyOp& op, const Decision
 // Sets the file's replication goal, and that of its chunks [first, first + count). conflict if the path names another
 // file.
 struct SetReplicasOp {
-  static constexpr OpTraits traits{"set_replicas", 1};
+  static constexpr OpTraits traits{"set_replicas"};
   std::string path;
   InodeId inode;
   std::uint32_t replicas = 0;
@@ -42,7 +42,7 @@ void report(EventBuilder& events, const SetReplicasOp& op, const Decision& decis
 
 // Gives shared chunks the highest goal of their files. A chunk is ignored unless all files that have it are listed.
 struct SetSharedGoalsOp {
-  static constexpr OpTraits traits{"set_shared_goals", 8};
+  static constexpr OpTraits traits{"set_shared_goals"};
   struct Shared {
     ChunkHandle handle;
     std::vector<InodeId> files;

@@ -55,7 +55,7 @@ Decision apply_op(StateUpdate& update, const TrimHeadOp& op) {
     }
     (void)update.drop_chunks(op.inode, begin, op.first);
     trim_head(update.names, op.inode, op.first * update.state.chunk_size());
-    if (update.tables.level >= kLevelOfMounts) update.names.retention().add_expired_gaps(op.inode, gaps);
+    if (update.rules().counts_expired_gaps) update.names.retention().add_expired_gaps(op.inode, gaps);
   }
   if (op.sealed > 0) {
     const ChunkHandle last = update.chunks.at(op.inode, op.sealed - 1);

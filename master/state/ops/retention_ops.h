@@ -7,7 +7,7 @@ namespace gfs::master {
 
 // For how long the appended files below a path, or the one there, are kept (Retention). `inherit`: removes the rule.
 struct SetRetentionOp {
-  static constexpr OpTraits traits{"set_retention", 2};
+  static constexpr OpTraits traits{"set_retention"};
   std::string path;
   WallMs age = 0;
   std::uint64_t bytes = 0;
@@ -21,7 +21,7 @@ void report(EventBuilder& events, const SetRetentionOp& op, const Decision& deci
 // Deletes the chunks of an appended file before `first`, unless they are gone already. `sealed`: as many chunks take no
 // more appends now; 0: not looked at. conflict: one of the chunks to go is not sealed, or no sealed one would follow.
 struct TrimHeadOp {
-  static constexpr OpTraits traits{"let_go", 2};
+  static constexpr OpTraits traits{"let_go"};
   InodeId inode;
   std::uint32_t first = 0;
   std::uint32_t sealed = 0;

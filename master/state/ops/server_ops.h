@@ -8,7 +8,7 @@ namespace gfs::master {
 
 // A new server, or new addresses of a known one.
 struct AddServerOp {
-  static constexpr OpTraits traits{"add_server", 1};
+  static constexpr OpTraits traits{"add_server"};
   ServerId server;
   std::string control, data, rack;
   std::string name = {};
@@ -23,7 +23,7 @@ void report(EventBuilder& events, const AddServerOp& op, const Decision& decisio
 enum class Presence : std::uint8_t { heard = 1, lost = 2, left = 3 };
 
 struct NoteServerOp {
-  static constexpr OpTraits traits{"note_server", 1};
+  static constexpr OpTraits traits{"note_server"};
   ServerId server;
   Presence presence = Presence::heard;
   GFS_FIELDS(server, presence);
@@ -34,7 +34,7 @@ void report(EventBuilder& events, const NoteServerOp& op, const Decision& decisi
 
 // An operator's mark on a server (bus::MarkServer). `until`: the end of maint, by the master's clock.
 struct MarkServerOp {
-  static constexpr OpTraits traits{"mark_server", 1};
+  static constexpr OpTraits traits{"mark_server"};
   ServerId server;
   bus::ServerMark mark = bus::ServerMark::none;
   WallMs until = 0;
@@ -47,7 +47,7 @@ void report(EventBuilder& events, const MarkServerOp& op, const Decision& decisi
 
 // Removes a server that will not come back. Its chunks continue without it.
 struct ForgetServerOp {
-  static constexpr OpTraits traits{"forget_server", 1};
+  static constexpr OpTraits traits{"forget_server"};
   ServerId server;
   GFS_FIELDS(server);
 };
@@ -67,7 +67,7 @@ struct SeenDisk {
 };
 
 struct NoteDisksOp {
-  static constexpr OpTraits traits{"note_disks", 2};
+  static constexpr OpTraits traits{"note_disks"};
   ServerId server;
   std::vector<SeenDisk> disks;  // others of the server stay as they are
   GFS_FIELDS(server, disks);
@@ -76,7 +76,7 @@ Decision apply_op(StateUpdate& update, const NoteDisksOp& op);
 
 // As in bus::SetRepair.
 struct SetRepairOp {
-  static constexpr OpTraits traits{"set_repair", 1};
+  static constexpr OpTraits traits{"set_repair"};
   std::int64_t paused = 0, per_server = 0, per_cluster = 0, balance = bus::SetRepair::kKeep;
   GFS_FIELDS(paused, per_server, per_cluster, balance);
 };

@@ -8,7 +8,7 @@ namespace gfs::master {
 // See bus::ShareChunks; `inode` is the target. `Decision::handle` is the last chunk that it gets, and `files` the index
 // of that chunk.
 struct ShareChunksOp {
-  static constexpr OpTraits traits{"share_chunks", kLevelOfRangeCalls};
+  static constexpr OpTraits traits{"share_chunks"};
   InodeId source, inode;
   std::uint64_t offset = 0, size = 0;
   bus::LockHolder holder = {};

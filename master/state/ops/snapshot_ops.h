@@ -10,7 +10,7 @@ namespace gfs::master {
 // tree_chunks() returned when all chunks had been frozen; conflict if the digest differs by now. Unwritten
 // chunks are left out.
 struct SnapshotOp {
-  static constexpr OpTraits traits{"snapshot", 1};
+  static constexpr OpTraits traits{"snapshot"};
   std::string source, target;
   bool named = false;
   std::uint64_t frozen = 0;
@@ -36,7 +36,7 @@ Decision apply_op(StateUpdate& update, const SnapshotOp& op);
 void report(EventBuilder& events, const SnapshotOp& op, const Decision& decision);
 
 struct RemoveSnapshotOp {
-  static constexpr OpTraits traits{"remove_snapshot", 1};
+  static constexpr OpTraits traits{"remove_snapshot"};
   std::string name;
   bool hold = false;  // a backup needs its chunks (pack_holds.h); from log level 7 on
 
@@ -49,7 +49,7 @@ void report(EventBuilder& events, const RemoveSnapshotOp& op, const Decision& de
 
 // Reserves the handle for a copy that servers are about to make.
 struct ReserveHandleOp {
-  static constexpr OpTraits traits{"reserve_handle", 1};
+  static constexpr OpTraits traits{"reserve_handle"};
   ChunkHandle handle;
   GFS_FIELDS(handle);
 };
@@ -58,7 +58,7 @@ Decision apply_op(StateUpdate& update, const ReserveHandleOp& op);
 // Gives the file its own copy of a chunk that it shared, in version 1 on these members. conflict if the file no longer
 // has that chunk there, or if the chunk stopped being shared since it was copied: `frozen` differs then.
 struct ReplaceChunkOp {
-  static constexpr OpTraits traits{"replace_chunk", 1};
+  static constexpr OpTraits traits{"replace_chunk"};
   InodeId inode;
   std::uint32_t index = 0;
   ChunkHandle shared;
@@ -75,7 +75,7 @@ void report(EventBuilder& events, const ReplaceChunkOp& op, const Decision& deci
 // Makes the file the chunk's owner and ends its pin, if no other file has it. Otherwise nothing happens. A file that
 // awaits a pending copy is copied first, so its chunk is shared afterwards.
 struct OwnChunkOp {
-  static constexpr OpTraits traits{"claim_chunk", 1};
+  static constexpr OpTraits traits{"claim_chunk"};
   InodeId inode;
   std::uint32_t index = 0;
   GFS_FIELDS(inode, index);

@@ -71,7 +71,7 @@ Decision apply_op(StateUpdate& update, const RestoreOp& op) {
   Result<InodeId> restored = restore_item(update.names, op.item, op.path, op.parents && !op.puts_back, update.now,
                                           update.shown, op.puts_back || !op.displaces.empty());
   if (!restored) return refusal(std::move(restored).error());
-  if (update.tables.level >= kLevelOfDeletionRules) {
+  if (update.rules().records_undeletes) {
     InodeId existing = update.names.inode(*restored)->parent;
     while (existing > last_existing) existing = update.names.inode(existing)->parent;
     inherit_access(update.names, *restored, existing);
@@ -97,7 +97,7 @@ void report(EventBuilder& events, const RestoreOp& op, const Decision& decision)
 
 Decision apply_op(StateUpdate& update, const ExpireOp& op) {
   Decision decision;
-  if (op.needed_since > 0 && update.tables.level >= kLevelOfDeletionRules) note_purged_early(update, op);
+  if (op.needed_since > 0 && update.rules().records_deletions) note_purged_early(update, op);
   for (InodeId item : std::set<InodeId>(op.items.begin(), op.items.end()))
     decision.files += update.names.trash().expire(item);
   return decision;

@@ -6,7 +6,7 @@
 namespace gfs::master {
 
 struct RestoreOp {
-  static constexpr OpTraits traits{"restore", 1};
+  static constexpr OpTraits traits{"restore"};
   InodeId item;  // of the trash
   std::string path;
   bool parents = false;
@@ -16,16 +16,13 @@ struct RestoreOp {
   std::size_t unused_fields() const { return !displaces.empty() ? 0 : puts_back ? 2 : 3; }
   GFS_FIELDS(item, path, parents, puts_back, displaces, keep);
 };
-inline std::uint32_t needed_level(const RestoreOp& op) {
-  return op.displaces.empty() ? RestoreOp::traits.level : kLevelOfDisplacing;
-}
 Decision apply_op(StateUpdate& update, const RestoreOp& op);
 void remember(EventBuilder& events, const RestoreOp& op);
 void report(EventBuilder& events, const RestoreOp& op, const Decision& decision);
 
 // Makes items of the trash impossible to restore.
 struct ExpireOp {
-  static constexpr OpTraits traits{"expire", 1};
+  static constexpr OpTraits traits{"expire"};
   std::vector<InodeId> items;
   // If this is not 0, the master needs the space. Items that were removed before then count as losses, except for turnover.
   WallMs needed_since = 0;
@@ -38,7 +35,7 @@ void report(EventBuilder& events, const ExpireOp& op, const Decision& decision);
 
 // Deletes up to `limit` names and chunks of trash items that are due.
 struct PurgeOp {
-  static constexpr OpTraits traits{"purge", 1};
+  static constexpr OpTraits traits{"purge"};
   std::uint32_t limit = 0;
   GFS_FIELDS(limit);
 };

@@ -11,7 +11,7 @@ class WriteEvidence {
  public:
   // The writer has reported it, or nothing can have overtaken the report. The mtime changes.
   WriteEvidence() = default;
-  // A restored master has found it on the chunkservers. From kLevelOfObjects on.
+  // A restored master has found it on the chunkservers.
   static WriteEvidence lost_log() { return WriteEvidence(kLostLog); }
   // A client has asked where to write, and may be about to overwrite bytes. An mtime that was set stays.
   static WriteEvidence location_request() { return WriteEvidence(kLocationRequest); }

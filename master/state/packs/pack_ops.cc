@@ -79,7 +79,7 @@ Decision apply_op(StateUpdate& update, const FinishPackOp& op) {
       (chunk && (chunk->shared() ? chunk->frozen : chunk->configuration.version) != op.frozen))
     return refusal(Code::conflict, fmt::format("chunk {} of pack {} changed meanwhile", op.handle, op.inode));
   std::vector<InodeId> replaced;
-  if (update.state.level() < kLevelOfFileJobs) {
+  if (!update.rules().drafts_pack_events) {
     for (const bus::FinishPack::File& file : op.files)
       replaced.push_back(update.names.find(file.path).value_or(InodeId{}));
   }
@@ -137,8 +137,7 @@ Decision apply_op(StateUpdate& update, const MovePackedOp& op) {
   Decision decision = apply_op(update, op.first);
   if (!decision.ok()) return decision;
   std::uint32_t goal = update.names.inode(op.first.inode)->replicas;
-  // Older masters also drop the chunks after the packed one, and all masters must reach the same state.
-  const std::uint32_t end = update.state.has_level(kLevelOfRepacking) ? 1 : UINT32_MAX;
+  const std::uint32_t end = update.rules().keeps_later_chunks ? 1 : UINT32_MAX;
   for (const InodeId sharer : op.sharers) {
     if (update.chunks.at(sharer, 0) != op.first.shared || update.chunks.part(sharer) != part) continue;
     (void)update.drop_chunks(sharer, 0, end);
@@ -200,7 +199,7 @@ Decision apply_op(StateUpdate& update, const SetPackGoalOp& op) {
 
 Decision apply_op(StateUpdate& update, const HoldPacksOp& op) {
   if (op.backup) update.tables.pack_holds.note_backup(update.now);
-  if (op.backup && update.tables.level >= kLevelOfOrigins)
+  if (op.backup && update.rules().holds_files_for_backups)
     update.tables.pack_holds.note_files(update.names.inodes().last(), op.release_before);
   update.release_backup_holds(op.release_before);
   return {};

@@ -37,7 +37,8 @@ bool is_covered_outside(const Namespace& names, InodeId top, const DirectoryGrou
   });
 }
 
-// Visits the files that the group covers at or below `head`, given that it covers the place of `head`.
+}  // namespace
+
 void walk_covered(const Namespace& names, const DirectoryGroup& group, InodeId head,
                   const std::function<void(InodeId file, const Inode& inode)>& visit) {
   std::vector<InodeId> directories;
@@ -56,8 +57,6 @@ void walk_covered(const Namespace& names, const DirectoryGroup& group, InodeId h
     });
   }
 }
-
-}  // namespace
 
 void Arrivals::note_added(InodeId name) { note_moved(name, {}); }
 
@@ -116,16 +115,6 @@ void Arrivals::note_changed(InodeId file) {
 
 void Arrivals::note_claims_changed(InodeId file) {
   each_group_covering(file, [&](InodeId, DirectoryGroup& group) { set_due(group, file, now_); });
-}
-
-void Arrivals::note_upgrade() {
-  for (const DirectoryGroups::Key& key : std::views::keys(groups_.all())) {
-    DirectoryGroup& group = *groups_.find(key);
-    group.members().older = true;
-    walk_covered(names_, group, key.first, [&](InodeId file, const Inode& inode) {
-      if (inode.incomplete && !group.settles()) leave_out(group, file);
-    });
-  }
 }
 
 void Arrivals::offer(DirectoryGroup& group, InodeId file, WallMs written) {

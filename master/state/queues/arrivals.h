@@ -37,10 +37,9 @@ class Arrivals {
 
   void note_complete(InodeId file);
   void note_incomplete(InodeId file);
-  // These three are called from log level 8 on, the last one when the log reaches it.
+  // These two are called from log level 8 on.
   void note_changed(InodeId file);
   void note_claims_changed(InodeId file);
-  void note_upgrade();
   // Treats a covered file as if it had just come into the directory.
   void offer(DirectoryGroup& group, InodeId file, WallMs written = INT64_MAX);
   // For a new group.
@@ -68,6 +67,9 @@ std::string covered_path(const Namespace& names, InodeId top, const DirectoryGro
 // Visits each group that covers a name of the file.
 using VisitCovering = std::function<void(const DirectoryGroup& group, InodeId name)>;
 void each_covering(const Namespace& names, const DirectoryGroups& groups, InodeId file, const VisitCovering& visit);
+// Visits the files that the group covers at or below `head`, given that it covers the place of `head`.
+void walk_covered(const Namespace& names, const DirectoryGroup& group, InodeId head,
+                  const std::function<void(InodeId file, const Inode& inode)>& visit);
 // See bus::FileInfo::watched.
 bool is_watched(const Namespace& names, const DirectoryGroups& groups, InodeId file);
 

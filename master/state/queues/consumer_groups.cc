@@ -133,7 +133,7 @@ void ConsumerGroups::cut(InodeId inode, std::uint64_t size, std::uint64_t genera
   }
 }
 
-std::vector<std::string> ConsumerGroups::freeze(bool dated) const {
+std::vector<std::string> ConsumerGroups::freeze() const {
   std::vector<std::string> pieces;
   for (const auto& [key, group] : groups_) {
     if (pieces.empty() || pieces.back().size() >= kPiece) pieces.emplace_back();
@@ -143,14 +143,14 @@ std::vector<std::string> ConsumerGroups::freeze(bool dated) const {
     put(text, group.frontier);
     put(text, group.generation);
     const bool plain = std::ranges::all_of(group.taken, [](const TakenRange& one) { return one.tries == 1; });
-    put(text, static_cast<std::uint32_t>(group.taken.size()) | (plain ? 0 : kWithTries) | (dated ? kWithSince : 0));
+    put(text, static_cast<std::uint32_t>(group.taken.size()) | (plain ? 0 : kWithTries) | kWithSince);
     for (const TakenRange& one : group.taken) {
       put(text, one.range.from);
       put(text, one.range.to);
       put_uuid(text, one.member);
       put(text, static_cast<std::uint64_t>(one.until));
       if (!plain) put(text, one.tries);
-      if (dated) put(text, static_cast<std::uint64_t>(one.since));
+      put(text, static_cast<std::uint64_t>(one.since));
     }
   }
   return pieces;

@@ -77,8 +77,8 @@ class ConsumerGroups {
   // that was cut is given out again, as far as it still exists.
   void cut(InodeId inode, std::uint64_t size, std::uint64_t generation);
 
-  // In pieces of some 16 KiB. `dated`: with TakenRange::since, which older releases cannot read.
-  std::vector<std::string> freeze(bool dated = false) const;
+  // In pieces of some 16 KiB.
+  std::vector<std::string> freeze() const;
   // Adds a piece made by freeze(); malformed.
   Result<> load(std::string_view piece);
   std::string dump() const;

@@ -14,7 +14,7 @@ InodeId removable_name(const MasterState& state, InodeId file);
 bool is_taken_for_removal(const MasterState& state, InodeId file);
 
 struct RemoveProcessedOp {
-  static constexpr OpTraits traits{"remove_processed", kLevelOfVersions};
+  static constexpr OpTraits traits{"remove_processed"};
   static constexpr std::size_t kFilesMax = 128;
   std::vector<InodeId> files;
   WallMs keep = 0;  // as in RemoveOp

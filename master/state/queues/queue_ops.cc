@@ -21,16 +21,11 @@ std::uint64_t count_dead_records(const MasterState& state, const TakeRecordsOp& 
 }
 
 void note_dead_letters(StateUpdate& update, InodeId inode, const std::string& group, std::uint64_t count) {
-  if (count > 0 && update.tables.level >= kLevelOfWorkRecords)
+  if (count > 0 && update.rules().has_work_records)
     update.tables.work.count_dead_letters(WorkSubject::group(inode, group), count);
 }
 
 }  // namespace
-
-std::uint32_t needed_level(const TakeRecordsOp& op) {
-  if (op.stamp_limit != 0) return kLevelOfSharedCommits;
-  return !op.settled.empty() || op.tries > 1 ? 2 : 1;
-}
 
 Result<> precheck(const MasterState& state, const TakeRecordsOp& op) {
   Result<> named = ConsumerGroups::check(op.group, op.range);
@@ -40,8 +35,7 @@ Result<> precheck(const MasterState& state, const TakeRecordsOp& op) {
 Decision apply_op(StateUpdate& update, const TakeRecordsOp& op) {
   Result<> possible = precheck(update.state, op);
   if (!possible) return refusal(std::move(possible).error());
-  const auto limits =
-      update.state.level() >= kLevelOfFileJobs ? ConsumerGroups::Limits::wide : ConsumerGroups::Limits::released;
+  const auto limits = update.rules().has_wide_groups ? ConsumerGroups::Limits::wide : ConsumerGroups::Limits::released;
   note_dead_letters(update, op.inode, op.group, count_dead_records(update.state, op));
   update.tables.groups.settle(op.inode, op.group, op.member, op.done);
   update.tables.groups.settle(op.inode, op.group, {op.settled, op.member, op.until}, update.now, limits);
@@ -90,7 +84,7 @@ Decision apply_op(StateUpdate& update, const TakeFilesOp& op) {
     if (!op.from_now) update.arrivals().add_existing(op.inode, *group);
   }
   if (op.remove) group->members().remove = true;
-  if (!op.has_rules && update.tables.level >= kLevelOfVersions) group->members().older = true;
+  if (!op.has_rules && update.rules().has_versions) group->members().older = true;
   const std::function path_of = [&](InodeId file) { return covered_path(update.names, op.inode, *group, file); };
   const std::uint64_t dead_before = group->marked(DirectoryGroup::Mark::dead).size();
   group->settle({op.settled, op.member, op.until}, update.now, op.remove ? path_of : nullptr);
@@ -101,7 +95,7 @@ Decision apply_op(StateUpdate& update, const TakeFilesOp& op) {
     const std::int64_t ctime_ns = inode != nullptr && !MUTANT("file_versions_share_id") ? inode->ctime_ns : 0;
     return fmt::format("{} {}", ctime_ns, path_of(file));
   };
-  const bool by_stamp = update.tables.level >= kLevelOfRestorePoints && !MUTANT("file_versions_share_id");
+  const bool by_stamp = update.rules().stamps_arrivals && !MUTANT("file_versions_share_id");
   group->take({op.member, op.first, op.count, op.until}, update.now,
               by_stamp ? DirectoryGroup::Describe{.path = path_of} : DirectoryGroup::Describe{.content = by_ctime});
   return {};

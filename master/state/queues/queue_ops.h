@@ -9,7 +9,7 @@ namespace gfs::master {
 // A member of a consumer group has finished some ranges of records or parts of them, and takes one until `until`
 // (consumer_groups.h).
 struct TakeRecordsOp {
-  static constexpr OpTraits traits{"take_records", 1};
+  static constexpr OpTraits traits{"take_records"};
   InodeId inode;
   std::string group;
   ClientId member;
@@ -48,13 +48,12 @@ struct TakeRecordsOp {
         .unpack(in);
   }
 };
-std::uint32_t needed_level(const TakeRecordsOp& op);
 Result<> precheck(const MasterState& state, const TakeRecordsOp& op);
 Decision apply_op(StateUpdate& update, const TakeRecordsOp& op);
 
 // See bus::TakeFiles.
 struct TakeFilesOp {
-  static constexpr OpTraits traits{"take_files", kLevelOfFileJobs};
+  static constexpr OpTraits traits{"take_files"};
   InodeId inode;
   std::string group;
   ClientId member;
@@ -70,19 +69,18 @@ struct TakeFilesOp {
   std::size_t unused_fields() const { return has_rules ? 0 : 3; }
   GFS_FIELDS(inode, group, member, match, from_now, until, settled, first, count, has_rules, rules, remove);
 };
-inline std::uint32_t needed_level(const TakeFilesOp& op) { return op.has_rules ? kLevelOfVersions : kLevelOfFileJobs; }
 Result<> precheck(const MasterState& state, const TakeFilesOp& op);
 Decision apply_op(StateUpdate& update, const TakeFilesOp& op);
 
 struct RetryFilesOp {
-  static constexpr OpTraits traits{"retry_files", kLevelOfVersions};
+  static constexpr OpTraits traits{"retry_files"};
   bus::RetryFiles request;
   GFS_FIELDS(request);
 };
 Decision apply_op(StateUpdate& update, const RetryFilesOp& op);
 
 struct RemoveGroupOp {
-  static constexpr OpTraits traits{"remove_group", 1};
+  static constexpr OpTraits traits{"remove_group"};
   InodeId inode;
   std::string group;
   GFS_FIELDS(inode, group);

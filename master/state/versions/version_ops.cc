@@ -30,7 +30,7 @@ void log_claimed_change(StateUpdate& update, WriteClaims::Key claim) {
 // Nobody closes a log, so only a claim shows that one is being written.
 bus::WriteState write_state(const MasterState& state, InodeId file, WallMs now) {
   const Inode& inode = *state.names().inode(file);
-  if (state.level() < kLevelOfVersions || !inode.is_regular()) return {};
+  if (!inode.is_regular()) return {};
   const std::optional<WallMs> claimed = state.claims().since(file);
   if (!claimed && (!inode.incomplete || inode.appends)) return {true, inode.revision};
   const WallMs written = inode.written, since = claimed.value_or(written);
@@ -61,10 +61,10 @@ Decision apply_op(StateUpdate& update, const ClaimFileOp& op) {
   update.report_change(ask.inode);
   const Inode& file = *update.names.inode(ask.inode);
   const bool covers_unsynced_appends =
-      ask.from == 0 && file.appends && file.chunks > 0 && update.tables.level >= kLevelOfUnsyncedRevisions;
+      ask.from == 0 && file.appends && file.chunks > 0 && update.rules().revises_unsynced_bytes;
   const bool covers_bytes = ask.from < file.size || covers_unsynced_appends;
   // A claim from the start also covers the bytes that an empty file gets while it lasts.
-  if ((covers_bytes || ask.from == 0) && update.tables.level >= kLevelOfClaimedChanges)
+  if ((covers_bytes || ask.from == 0) && update.rules().claims_are_changes)
     update.tables.claims.permit_overwrites({ask.inode, ask.writer});
   if (covers_bytes && !MUTANT("claim_keeps_revision")) {
     update.begin_writing(ask.inode);

@@ -11,7 +11,7 @@ namespace gfs::master {
 bus::WriteState write_state(const MasterState& state, InodeId file, WallMs now);
 
 struct ClaimFileOp {
-  static constexpr OpTraits traits{"claim_file", kLevelOfVersions};
+  static constexpr OpTraits traits{"claim_file"};
   bus::ClaimFile request;
   GFS_FIELDS(request);
 };
@@ -24,7 +24,7 @@ void revoke_restored_claims(StateUpdate& update);
 
 // Ends at most `limit` claims that have expired.
 struct LapseClaimsOp {
-  static constexpr OpTraits traits{"lapse_claims", kLevelOfVersions};
+  static constexpr OpTraits traits{"lapse_claims"};
   std::uint32_t limit = 1024;
   GFS_FIELDS(limit);
 };
@@ -32,7 +32,7 @@ Decision apply_op(StateUpdate& update, const LapseClaimsOp& op);
 
 // Postpones the deletion of removed files that are being read.
 struct KeepReadFilesOp {
-  static constexpr OpTraits traits{"keep_read_files", kLevelOfVersions};
+  static constexpr OpTraits traits{"keep_read_files"};
   std::vector<InodeId> files;
   GFS_FIELDS(files);
 };

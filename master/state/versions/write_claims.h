@@ -55,8 +55,8 @@ class WriteClaims {
   struct Claim {
     WallMs since = 0, until = 0;
     bool rewrites = false;                          // the same in all claims on a file
-    bool may_overwrite = false;                     // from kLevelOfClaimedChanges on
-    std::optional<std::uint64_t> last_writer = {};  // of an unnamed claim, from kLevelOfLastWriters on
+    bool may_overwrite = false;                     // see ReplayRules::claims_are_changes
+    std::optional<std::uint64_t> last_writer = {};  // of an unnamed claim; see ReplayRules::records_last_writers
   };
 
   std::map<Key, Claim> claims_;

@@ -10,7 +10,7 @@ class Namespace;
 
 // See bus::SetExpected.
 struct SetExpectedOp {
-  static constexpr OpTraits traits{"set_expected", kLevelOfWorkRecords};
+  static constexpr OpTraits traits{"set_expected"};
   std::string path;
   WallMs every = 0;
   std::string scope = {};  // the directory of the caller's key
@@ -23,7 +23,7 @@ void report(EventBuilder& events, const SetExpectedOp& op, const Decision& decis
 // Records what services have reported and what the leader has observed. Parts about subjects that no longer exist are
 // ignored. An empty op only records the master's time.
 struct NoteWorkOp {
-  static constexpr OpTraits traits{"note_work", kLevelOfWorkRecords};
+  static constexpr OpTraits traits{"note_work"};
   struct Raised {
     WorkAlarm alarm;
     std::int64_t number = 0;

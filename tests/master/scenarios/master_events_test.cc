@@ -249,7 +249,7 @@ TEST_F(MasterEventsTest, NoticesWaitForASubtreeLease) {
   kill_master();
   settings.listen.events = "sim://master.events";
   ASSERT_TRUE(start_master());
-  add_servers(1);  // which raises the log level
+  add_servers(1);
   world.platter.set_faults({.latency_min = 1us, .latency_max = 1us, .sync_fixed = 10us});
   world.network.set_faults({.delay_min = 50us, .delay_max = 51us, .slow = 0});
   std::vector<Instant> heard;
@@ -317,13 +317,6 @@ TEST_F(MasterEventsTest, ServersThatAreLostAndComeBackAreInTheLog) {
   look(4);
   EXPECT_THAT(seen, ElementsAre("server.joined ", "server.lost ", "server.back "))
       << "a restart of the master makes no event";
-}
-
-// The fake servers do not know the request for growth.
-TEST_F(MasterEventsTest, LiveSubscribersLearnOfOlderChunkservers) {
-  add_servers(2);
-  const ReadEvents ask{.from = ReadFrom::now, .wait_ms = 1000, .live = "now"};
-  EXPECT_EQ(call(ask).value().late_servers, 2u);
 }
 
 }  // namespace

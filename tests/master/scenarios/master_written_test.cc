@@ -146,8 +146,6 @@ TEST_F(MasterWrittenTest, AClockThatIsAheadDoesNotMakeAnOverwriteUnreported) {
   world.clock.run_for(10s);
   report(primary, {{layout.handle, 0, then + 5000, true}}, then + 20'000);
   EXPECT_THAT(events(), IsEmpty()) << "the server has not heard from this leader yet";
-  report(primary, {{layout.handle, 0, then + 5000, true}}, 0);
-  EXPECT_THAT(events(), IsEmpty()) << "an older server does not say what its clock shows";
 }
 
 TEST_F(MasterWrittenTest, OldReportMakesNoTruncatedFileLonger) {

@@ -185,8 +185,8 @@ TEST_F(SnapshotsTest, ASnapshotThatNoBackupHasPinsNothing) {
   EXPECT_FALSE(state.chunks().find(at("/f"))->shared());
 }
 
-TEST_F(SnapshotsTest, NoChunkIsPinnedBeforeTheUpgradeIsFinalized) {
-  run(SetLevelOp{kLevelOfOrigins - 1});
+TEST_F(SnapshotsTest, NoChunkIsPinnedAtLevelSix) {
+  run(SetLevelOp{6});
   file("/f");
   ASSERT_TRUE(copy("/f", "/g").ok());
   run(HoldPacksOp{true, 0});

@@ -63,7 +63,8 @@ Result<SimPlatter::NodePointer> SimPlatter::open(const std::string& path, Disk::
   if (!where) return fail(std::move(where));
   auto found = where->directory->now.find(where->name);
   if (found != where->directory->now.end()) {
-    if (mode == Disk::Mode::create_new) return fail(Code::already_exists, "{} is there already", path);
+    if (mode == Disk::Mode::create_new || mode == Disk::Mode::create_private)
+      return fail(Code::already_exists, "{} is there already", path);
     if (found->second->is_directory) return fail(Code::is_a_directory, "{} is a directory", path);
     return found->second;
   }

@@ -18,7 +18,7 @@ TEST(ReleasedEvents, ALogOfLevelSixGivesTheSameEvents) {
     ops.with_mounts().as_released();
     for (int i = 0; i < 1000 && state.names().inodes().size() < 1000; ++i) {
       const Op op = ops.next(state);
-      if (level_of(op.body) > kLevelOfMounts || std::holds_alternative<SetCursorOp>(op.body)) continue;
+      if (level_of(op.body) > 6 || std::holds_alternative<SetCursorOp>(op.body)) continue;
       state.apply(op);
       for (const bus::Event& one : builder.take()) {
         const std::string text = fmt::format("{} {} {} {} {} {} {} {} {} {} {} {} {} {}", digest, one.position().text(),

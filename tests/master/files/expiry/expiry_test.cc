@@ -192,12 +192,12 @@ TEST_F(ExpiryTest, AFileAboveTheLimitDisplacesNoOthers) {
 }
 
 struct ExpiryAfterUpgrade : ExpiryTest {
-  ExpiryAfterUpgrade() : ExpiryTest(kLevelOfExpiry - 1) {}
+  ExpiryAfterUpgrade() : ExpiryTest(6) {}
 };
 
 TEST_F(ExpiryAfterUpgrade, OlderFilesGoFirstBySizeButAgeFromThePolicy) {
   for (const char* path : {"/top/1", "/top/2"}) store(path);
-  run(SetLevelOp{kLevelOfExpiry});
+  run(SetLevelOp{7});
   store("/top/new");
   run(SetExpiryOp{"/top", 2 * kMinute, 200});
   EXPECT_EQ(expire(), 1U);

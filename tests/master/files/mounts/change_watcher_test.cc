@@ -39,7 +39,7 @@ TEST(ChangeWatcher, HearsOfEveryVisibleChange) {
     MasterState state;
     RecordedChanges watcher(state);
     state.watch(&watcher);
-    state.apply(Op{{}, SetLevelOp{kLevelOfSubtreeLeases}});
+    state.apply(Op{{}, SetLevelOp{kLevel}});
     RandomOps ops = RandomOps(seed, 3).with_mounts();
     std::map<InodeId, std::string> before;
     for (int i = 0; i < 400; ++i) {

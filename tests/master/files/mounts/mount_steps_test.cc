@@ -300,8 +300,8 @@ TEST_F(MountStepsTest, AnExchangeSwapsNamesWithinQuotas) {
 TEST_F(MountStepsTest, ANewNameAnnouncesOnlyAFinishedFile) {
   const InodeId file = make(kTop, "a");
   ASSERT_EQ(rename({kTop, "a"}, {kTop, "b"}, Step::kNoReplace | Step::kFinished), Code::ok);
-  EXPECT_THAT(events, ElementsAre("file.renamed /a")) << "an older master may still apply this log";
-  ASSERT_TRUE(run(SetLevelOp{kLevelOfLosses}).ok());
+  EXPECT_THAT(events, ElementsAre("file.renamed /a")) << "a log below level 7 is replayed as it was applied";
+  ASSERT_TRUE(run(SetLevelOp{7}).ok());
   const std::vector<std::pair<std::uint32_t, bool>> cases = {
       {0, true}, {Step::kNoReplace, false}, {Step::kNoReplace | Step::kFinished, true}, {Step::kUnfinished, false}};
   for (const auto& [flags, announced] : cases) {

@@ -167,7 +167,7 @@ TEST_F(ConsumerGroupsTest, IsLoadedFromItsPieceAndIsBounded) {
   settle(kBob, {{{120, 130}, bus::Fate::again, 3, 0}}, 1, 10);
   ASSERT_EQ(groups.freeze().size(), 1u);
   const std::string piece = groups.freeze().front();
-  EXPECT_EQ(piece.size(), plain + 2 * 40 + 4 * 4) << "the numbers of tries stand there only if they are needed";
+  EXPECT_EQ(piece.size(), plain + 2 * 48 + 4 * 4) << "the numbers of tries stand there only if they are needed";
   ConsumerGroups loaded;
   ASSERT_TRUE(loaded.load(piece));
   EXPECT_EQ(loaded.dump(), groups.dump());

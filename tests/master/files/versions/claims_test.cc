@@ -154,11 +154,11 @@ TEST_F(ClaimsTest, TheClaimOfADeletedFileLapses) {
   EXPECT_THAT(events, IsEmpty());
 }
 
-struct ClaimsBeforeFinalizing : ClaimsTest {
-  ClaimsBeforeFinalizing() : ClaimsTest(kLevelOfClaimedChanges - 1) {}
+struct ClaimsAtLevelEight : ClaimsTest {
+  ClaimsAtLevelEight() : ClaimsTest(8) {}
 };
 
-TEST_F(ClaimsBeforeFinalizing, ALapseChangesNothing) {
+TEST_F(ClaimsAtLevelEight, ALapseChangesNothing) {
   claim();
   expect_silent_lapse();
 }

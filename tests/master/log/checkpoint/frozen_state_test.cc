@@ -44,7 +44,6 @@ TEST(FrozenState, KeepsTheLevelAndTheNamesOfServers) {
     const ServerId server{{1}};
     state.apply({{}, AddServerOp{server, "tcp://c", "tcp://d", "r", level == 0 ? "" : "pi1", level}});
     const Pieces pieces = pieces_of(FrozenState(state));
-    EXPECT_EQ(pieces.back().first == PieceKind::names, level != 0) << "the program before must be able to read it";
     Result<MasterState> loaded = load(pieces);
     ASSERT_TRUE(loaded) << loaded.error().text();
     EXPECT_EQ(loaded->level(), std::max(level, 1u));

@@ -54,31 +54,26 @@ class JournalTest : public testing::Test {
   TaskGroup group;
 };
 
-// The program before an update must be able to read what this one writes, until the level is raised.
-TEST_F(JournalTest, KeepsToTheLevelOfTheLog) {
-  const ServerId server{{1}};
-  state.apply({{}, AddServerOp{server, "tcp://c", "tcp://d", "r"}});
-  ASSERT_EQ(state.level(), 1u);
-  const auto commit = [&](OpBody body) {
-    return world.run([](Journal& journal, OpBody one) -> Task<> { (void)co_await journal.commit(std::move(one)); }(
-                                                          journal, std::move(body)));
+TEST_F(JournalTest, ANewLogBeginsAtTheNewestLevel) {
+  create("/a");
+  ASSERT_TRUE(settle());
+  EXPECT_EQ(store.last_index(), 1u);
+  MasterState replayed;
+  LogStore reopened{*disk, random, {}};
+  LogStore::Replay replay = [&replayed](const LogRecord& record) -> Result<> {
+    replayed.apply(decode_op(record.op).value());
+    return {};
   };
-  const Result<> early = commit(MakeLinkOp{"/link", "/there"});
-  ASSERT_FALSE(early);
-  EXPECT_EQ(early.error().code, Code::unknown_kind);
-  EXPECT_TRUE(commit(CreateFileOp{"/f", 3}));
-  EXPECT_FALSE(commit(SetLevelOp{kLevel + 1}));
-  EXPECT_TRUE(commit(SetLevelOp{kLevel}));
-  EXPECT_TRUE(commit(MakeLinkOp{"/link", "/there"}));
+  ASSERT_TRUE(world.run(reopened.open(cluster, 1, 0, replay)));
+  EXPECT_EQ(replayed.level(), kLevel);
+  EXPECT_EQ(replayed.dump(), state.dump());
 }
 
-TEST_F(JournalTest, ObjectsWaitUntilTheUpgradeIsFinalized) {
-  state.apply({{}, AddServerOp{ServerId{{1}}, "tcp://c", "tcp://d", "r"}});
-  for (const std::uint32_t level : {kLevelOfMounts, kLevelOfObjects}) {
-    state.apply({{}, SetLevelOp{level}});
-    for (const OpBody& op : std::vector<OpBody>{BeginObjectOp{}, CommitFileOp{}, RemoveFileOp{}})
-      EXPECT_EQ(journal.may_write(op).has_value(), level == kLevelOfObjects) << op.index();
-  }
+TEST_F(JournalTest, AnUnknownLevelIsRefused) {
+  EXPECT_FALSE(world.run(journal.commit(SetLevelOp{kLevel + 1})));
+  Op op{{}, CreateFileOp{"/f", 3}};
+  op.header.level = kLevel + 1;
+  EXPECT_EQ(decode_op(Bytes::of(encode_op(op))).error().code, Code::wrong_version);
 }
 
 TEST_F(JournalTest, AllOpsOfATurnShareOneBatch) {
