@@ -108,9 +108,6 @@ class FakeServer {
   std::int64_t followed_ms = -1;      // as in ListHeld::Reply
   bus::LogPosition seen;              // the furthest position of the master's log in its answers
   std::set<std::string> unreachable;  // addresses that its probes cannot reach
-  bool named = false;                 // it says who it is, as servers do that are not of the first release
-  bool copies_parts = false;          // it knows CopyChunk::part
-  bool punches = true;                // false: a server older than 0.7.0
   std::string name;                   // for people
   bus::Bus::Ends ends;                // of its connection to the master, as it tells
   std::optional<Error> refused;       // the last answer to a registration

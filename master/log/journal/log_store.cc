@@ -21,8 +21,9 @@ std::string path_of(const std::string& name) { return kDirectory + "/" + name; }
 // Advice for the operator of a log that cannot be read from an index on.
 std::string cut_advice(std::uint64_t index) {
   if (index <= 1) return {};
-  return fmt::format("{}: gfs-cli log repair DIR --cut-at {} drops everything after index {}", LogStore::kCutAdvice,
-                     index - 1, index - 1);
+  return fmt::format(
+      "if there is no copy to restore: gfs-cli log repair DIR --cut-at {0} drops everything after index {0}",
+      index - 1);
 }
 
 Task<Bytes> read_whole(std::shared_ptr<File> file) {
@@ -92,21 +93,25 @@ Task<> LogStore::open(ClusterId cluster, std::uint64_t epoch, std::uint64_t afte
   must_reach_ = std::max(must_reach_, after);
   co_await list_segments();
   if (segments_.empty()) {
-    co_await fail(Code::corrupt, "the log is missing: {} has no segments, index {} is expected{}", kDirectory,
-                  after + 1, cut_advice(after + 1));
+    const std::string advice = cut_advice(after + 1);
+    co_await with_advice(advice, fail(Code::corrupt, "the log is missing: {} has no segments, index {} is expected",
+                                      kDirectory, after + 1));
   }
   std::size_t first = 0;
   while (first + 1 < segments_.size() && segments_[first + 1] <= after + 1) ++first;
   if (segments_[first] > after + 1) {
-    co_await fail(Code::corrupt, "a log segment is missing: {} follows where index {} is expected{}",
-                  path_of(segment_name(segments_[first])), after + 1, cut_advice(after + 1));
+    const std::string advice = cut_advice(after + 1);
+    co_await with_advice(advice, fail(Code::corrupt, "a log segment is missing: {} follows where index {} is expected",
+                                      path_of(segment_name(segments_[first])), after + 1));
   }
   last_index_ = segments_[first] - 1;
   header_.epoch = 0;
   for (std::size_t i = first; i < segments_.size(); ++i) {
     if (segments_[i] != last_index_ + 1) {
-      co_await fail(Code::corrupt, "a log segment is missing: {} follows where index {} is expected{}",
-                    path_of(segment_name(segments_[i])), last_index_ + 1, cut_advice(last_index_ + 1));
+      const std::string advice = cut_advice(last_index_ + 1);
+      co_await with_advice(advice,
+                           fail(Code::corrupt, "a log segment is missing: {} follows where index {} is expected",
+                                path_of(segment_name(segments_[i])), last_index_ + 1));
     }
     co_await read_segment_file(segment_name(segments_[i]), i + 1 == segments_.size(), after, replay, rest);
   }
@@ -116,9 +121,11 @@ Task<> LogStore::open(ClusterId cluster, std::uint64_t epoch, std::uint64_t afte
 
 Result<> LogStore::check_reach(const std::string& path) const {
   if (last_index_ >= must_reach_) return {};
-  return fail(Code::corrupt,
-              "the log ends with index {} in {}, but there is a checkpoint of index {}: records are missing{}",
-              last_index_, path, must_reach_, cut_advice(must_reach_ + 1));
+  return with_advice(
+      cut_advice(must_reach_ + 1),
+      fail(Code::corrupt,
+           "the log ends with index {} in {}, but there is a checkpoint of index {}: records are missing", last_index_,
+           path, must_reach_));
 }
 
 Task<> LogStore::read_segment_file(std::string name, bool last, std::uint64_t after, const Replay& replay,
@@ -143,7 +150,7 @@ Task<> LogStore::read_segment_file(std::string name, bool last, std::uint64_t af
     const bool is_header = content.end == 0;
     Result<> read = co_await stream.advance().outcome();
     if (!read && read.error().code == Code::corrupt)
-      read.error().message += cut_advice(std::max(stream.damaged(), after + 1));
+      read.error().advice = cut_advice(std::max(stream.damaged(), after + 1));
     co_await std::move(read);
     if (is_header) co_await check_header(content.header, path);
     header_ = content.header;
@@ -204,8 +211,9 @@ Result<> LogStore::check_record(const LogRecord& record, std::uint64_t after, co
   if (good) return {};
   if (good.error().code == Code::wrong_version)
     return fail(Code::wrong_version, "log segment {}, index {}: {}", path, index, good.error().message);
-  return fail(Code::corrupt, "log segment {} is damaged at offset {}, index {}: {}{}", path,
-              record.end - record.op.size() - kRecordHeaderSize, index, good.error().message, cut_advice(index));
+  return with_advice(cut_advice(index),
+                     fail(Code::corrupt, "log segment {} is damaged at offset {}, index {}: {}", path,
+                          record.end - record.op.size() - kRecordHeaderSize, index, good.error().message));
 }
 
 Task<> LogStore::remove_padding() {

@@ -35,8 +35,6 @@ class LogStore final : public OpLog {
   struct Settings {
     std::uint64_t segment_max = 64ull << 20;
   };
-  // Errors of open() may end with advice that begins like this.
-  static constexpr std::string_view kCutAdvice = "; if there is no copy to restore";
   using Replay = std::function<Result<>(const LogRecord& record)>;  // without an op: a mark
   // Awaited every few MiB of a replay, so that what the replay produces can be written away.
   using Rest = std::function<Task<>()>;

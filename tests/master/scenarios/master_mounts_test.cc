@@ -189,10 +189,6 @@ TEST_F(MasterMountsTest, AnOpenFileWithoutANameCanBeTruncated) {
 }
 
 TEST_F(MasterMountsTest, AClosedPackTakesNoNewPartOfItsOwnFile) {
-  for (auto& one : servers) {
-    one->copies_parts = true;
-    restart(*one);
-  }
   const bus::OpenPack::Reply open = call_until_ok(bus::OpenPack{.file = file}).value();
   Step store{.kind = Step::Kind::store, .inode = file, .pack = open.pack, .size = 10};
   ASSERT_EQ(apply(1, store), Code::ok);

@@ -22,5 +22,13 @@ TEST(QuorumWatch, ALossIsLoggedOnceAndSoIsItsEnd) {
   EXPECT_EQ(watch.observe({true, 3, {}}, Instant(3h)), none);
 }
 
+TEST(QuorumWatch, ALossSaysWhichSideToUpgrade) {
+  QuorumWatch watch;
+  watch.observe({.voters = 3, .silent = {"pi2"}, .older = {"pi3"}}, Instant(0s));
+  EXPECT_TRUE(watch.loss().ends_with("pi2 does not answer, and pi3 runs an older version of gfs and must be upgraded"));
+  watch.observe({.voters = 3, .silent = {}, .newer = {"pi2", "pi3"}}, Instant(1s));
+  EXPECT_TRUE(watch.loss().ends_with("pi2 and pi3 run a newer version of gfs, so this master must be upgraded"));
+}
+
 }  // namespace
 }  // namespace gfs::master

@@ -88,7 +88,8 @@ class LogStoreTest : public testing::Test {
     EXPECT_TRUE(contents() == before) << what;
     ASSERT_FALSE(got) << what;
     EXPECT_EQ(name_of(got.error().code), name_of(code)) << what << ": " << got.error().message;
-    for (const char* one : says) EXPECT_THAT(got.error().message, HasSubstr(one)) << what;
+    const std::string shown = got.error().message + "; " + got.error().advice;
+    for (const char* one : says) EXPECT_THAT(shown, HasSubstr(one)) << what;
   }
   // The ops must be exactly those up to `last`.
   static void expect_ops(const std::map<std::uint64_t, std::string>& ops, std::uint64_t last) {

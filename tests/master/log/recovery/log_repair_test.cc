@@ -135,7 +135,7 @@ TEST_F(LogRepairTest, ARefusedStartNamesTheIndexToCutAt) {
     EXPECT_TRUE(contents() == before);
     EXPECT_THAT(refused.error().message, HasSubstr(bad.substr(4)));
     const std::string advice = fmt::format("gfs-cli log repair DIR --cut-at {} ", index - 1);
-    EXPECT_THAT(refused.error().message, HasSubstr(advice));
+    EXPECT_THAT(refused.error().advice, HasSubstr(advice));
     EXPECT_EQ(plan(index).error().code, Code::corrupt) << "the damage itself cannot stay";
     ASSERT_TRUE(cut(index - 1));
     const std::uint64_t epoch = world.run(load_identity(*disk))->epoch;
@@ -160,7 +160,7 @@ TEST_F(LogRepairTest, TheLogBeforeACheckpointIsNotNeeded) {
   ASSERT_TRUE(world.run(life->checkpointer.now()));
   work(2);
   rot(58);  // its segment also has entries after the checkpoint
-  EXPECT_THAT(begin(1).error().message, HasSubstr("--cut-at 60 "));
+  EXPECT_THAT(begin(1).error().advice, HasSubstr("--cut-at 60 "));
   ASSERT_TRUE(cut(60));
   ASSERT_TRUE(begin(2));
   EXPECT_EQ(files(), 60u);
