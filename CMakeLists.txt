@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(gfs VERSION 0.7.0 LANGUAGES NONE)
+project(gfs VERSION 0.8.0 LANGUAGES NONE)
 
 # An application with clang 19 gets all targets; one with another compiler gets gfs::gfs, which clang 19 builds apart.
 if(PROJECT_IS_TOP_LEVEL OR (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19))

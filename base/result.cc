@@ -1,5 +1,7 @@
 #include "base/result.h"
 
+#include <system_error>
+
 namespace gfs {
 
 Outcome outcome_of(Code code) {
@@ -155,15 +157,34 @@ std::unexpected<Error> detail::formatted_error(Code code, fmt::string_view forma
   return std::unexpected<Error>(Error{code, fmt::vformat(format, args), {}});
 }
 
-std::string Error::text() const {
-  std::string text = name_of(code) + ": " + message;
-  if (why.empty()) return text;
-  text += " (";
-  for (std::size_t i = 0; i < why.size(); ++i) {
-    if (i > 0) text += "; ";
-    text += why[i].server + ": " + why[i].reason;
-  }
-  return text + ")";
+std::unexpected<Error> with_cause(Cause cause, std::unexpected<Error> failure) {
+  failure.error().cause = cause;
+  return failure;
 }
+
+std::unexpected<Error> with_advice(std::string_view advice, std::unexpected<Error> failure) {
+  failure.error().advice = advice;
+  return failure;
+}
+
+std::string Reason::text() const {
+  std::string text = code == Code::ok ? reason : name_of(code) + ": " + reason;
+  return times > 1 ? fmt::format("{} ({} times)", text, times) : text;
+}
+
+Reason system_reason(int number) {
+  return {
+      .server = std::string(kThisMachine), .reason = std::generic_category().message(number), .system_error = number};
+}
+
+Reason Error::as_reason(std::string server) const {
+  Reason step{std::move(server), message, code, cause};
+  for (std::size_t i = 0; i < why.size(); ++i)
+    step.reason += (i == 0 ? " (" : "; ") + why[i].server + ": " + why[i].text();
+  if (!why.empty()) step.reason += ")";
+  return step;
+}
+
+std::string Error::text() const { return name_of(code) + ": " + as_reason({}).reason; }
 
 }  // namespace gfs

@@ -31,7 +31,7 @@ enum class Code : std::uint16_t {
   not_allowed = 8,          // the sender's role may not send this
   wrong_cluster = 9,        // the peer belongs to another cluster
   not_formatted = 10,       // a data directory without an identity
-  unreachable = 11,         // no connection could be made; nothing left this process
+  unreachable = 11,         // no connection could be made, or the peer has another protocol
   lost_link = 12,           // MAY HAVE HAPPENED: the connection went away with the request on it
   deadline = 13,            // MAY HAVE HAPPENED: no answer in time
   expired = 14,             // the deadline had passed before the work started
@@ -39,7 +39,7 @@ enum class Code : std::uint16_t {
   too_large = 16,           // over a documented limit
   malformed = 17,           // a frame or record that does not decode
   unknown_kind = 18,        // a message kind this program does not serve
-  wrong_version = 19,       // a protocol or format version this program does not speak
+  wrong_version = 19,       // a format version that this program does not read
   not_primary = 20,         // this server is not the chunk's (active) primary
   stale_version = 21,       // the server has another version of the chunk than the one named
   out_of_order = 22,        // a serial that is not the expected one; nothing was written
@@ -71,37 +71,62 @@ enum class Outcome : std::uint8_t { did_not_happen, may_have_happened };
 
 Outcome outcome_of(Code code);
 
-// "not_found", "lost_link", ...; "code 99" for numbers from a newer program.
+// "not_found", "lost_link", ...; "code 99" for an unknown number.
 std::string name_of(Code code);
 
-// One failed step that led to an error: a server and its reason. For the error text ("why") and for --json.
-struct Reason {
-  std::string server;
-  std::string reason;
-  bool operator==(const Reason&) const = default;
-};
-
-// Narrows down an error's code, for decisions. It is not sent to other nodes.
+// Narrows down an error's code. Decisions depend on the code and the cause, and never on a text. The numbers travel
+// between gfs's own programs, so a change of them needs a new protocol number.
 enum class Cause : std::uint8_t {
   unknown,
-  reported,            // the error came in another node's reply
+  unknown_host,        // the peer's name does not resolve
   connection_refused,  // the other machine answered, and no process listens there
   handshake_closed,    // the peer closed the connection during the handshake
   handshake_slow,      // the handshake took so long that either end may have ended it for that reason
   key_refused,         // the peer does not accept this key; a new key may not have reached it yet
   key_revoked,         // the peer keeps refusing this key
+  key_required,        // this process has no key, and the peer keeps closing its connections
+  key_of_other_user,   // the key file belongs to another user
   other_keys,          // only one end uses keys, or the peer has none of the expected keys
-  needs_recovery,      // an operator must recover the group of masters
   other_protocol,      // the peer runs a version of gfs with another protocol number
+  leads_group,         // of a Reason: its server is the leader to which a follower refers
+  no_quorum,           // too few masters answer to elect a leader
+  needs_recovery,      // an operator must recover the group of masters
+  source_stalled,      // the source of a replica's copy has not answered in time
+  record_removed,      // a truncation or an overwrite has removed the record that is appended again
 };
+
+// The server of a Reason that concerns a local file or process.
+inline constexpr std::string_view kThisMachine = "this machine";
+
+// One failed step that led to an error.
+struct Reason {
+  std::string server;
+  std::string reason;    // for a person
+  Code code = Code::ok;  // ok: the step has no code of its own
+  Cause cause = Cause::unknown;
+  std::uint32_t times = 1;  // how often it has failed in this way; not sent to other nodes
+  int system_error = 0;     // the errno of a step on this machine
+
+  // "deadline: no answer within 900 ms (3 times)"
+  std::string text() const;
+  bool operator==(const Reason&) const = default;
+};
+
+// The step of a system call that has failed on this machine with the errno `number`.
+Reason system_reason(int number);
 
 struct Error {
   Code code = Code::internal;
   std::string message;      // one sentence for a person, with the names in it
   std::vector<Reason> why;  // oldest first; may be empty
   Cause cause = Cause::unknown;
-  Code last_step = Code::ok;  // the code that after_effects() has replaced; not sent to other nodes
+  bool reported = false;            // it came in another node's reply
+  Code last_step = Code::ok;        // the code that after_effects() has replaced; not sent to other nodes
+  std::uint32_t peer_protocol = 0;  // with Cause::other_protocol, if the peer was called by this node
+  std::string advice = {};          // what the user can do, if the code alone does not tell
 
+  // This error as a failed step of a larger operation.
+  Reason as_reason(std::string server) const;
   Outcome outcome() const { return outcome_of(code); }
   // "stale_version: chunk 7f3a version 4: held is 3 (cs1: timeout; cs2: refused)"
   std::string text() const;
@@ -122,6 +147,10 @@ std::unexpected<Error> fail(Code code, fmt::format_string<Args...> format, Args&
 }
 
 inline std::unexpected<Error> fail(Error error) { return std::unexpected<Error>(std::move(error)); }
+
+// return with_cause(Cause::no_quorum, fail(Code::unavailable, "..."));
+[[gnu::cold]] std::unexpected<Error> with_cause(Cause cause, std::unexpected<Error> failure);
+[[gnu::cold]] std::unexpected<Error> with_advice(std::string_view advice, std::unexpected<Error> failure);
 
 // Passes the error of one Result on as that of another type.
 template <class T>

@@ -78,7 +78,9 @@ Address complete_address(std::string_view typed, unsigned port) {
 
 Result<Address> master_address(std::string_view typed) {
   // A token would be sent to the name server.
-  if (has_secret(typed)) return fail(Code::invalid_argument, "a token or key was given where an address is expected");
+  if (has_secret(typed))
+    return with_advice("use a token with `gfs-cli join TOKEN`, and a key file with --key",
+                       fail(Code::invalid_argument, "a token or key was given where an address is expected"));
   Address address = complete_address(typed, kMasterPort);
   Result<Transport> checked = check_dial_address(address);
   if (checked) return address;

@@ -57,12 +57,17 @@ struct Frames {
 struct Peer {
   Address address;
   std::string route;
+  // The sender of a request: it uses the public protocol, as its replies must. This does not distinguish two peers.
+  bool is_public = false;
 
   static Peer at(Address address) { return {std::move(address), {}}; }
   static Peer on(std::string route) { return {{}, std::move(route)}; }
   bool dialled() const { return !address.empty(); }
   bool empty() const { return address.empty() && route.empty(); }
-  auto operator<=>(const Peer&) const = default;
+  bool operator==(const Peer& other) const { return address == other.address && route == other.route; }
+  std::strong_ordering operator<=>(const Peer& other) const {
+    return address != other.address ? address <=> other.address : route <=> other.route;
+  }
   // For logs: the address, or the route in hex.
   std::string text() const;
 };
@@ -225,6 +230,8 @@ class Bus {
     std::string here, there;
   };
   virtual Ends ends(const Address&) const { return {}; }
+  // While Receiver::on_message() runs: the machine of the peer that has dialled this node. Empty: not known.
+  virtual std::string sender_host() const { return {}; }
 };
 
 }  // namespace gfs::bus

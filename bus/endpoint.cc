@@ -6,17 +6,17 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "bus/dial_errors.h"
 #include "bus/messages/given_up.h"
 #include "bus/messages/progress.h"
 #include "bus/security/roles.h"
+#include "bus/wire_reasons.h"
 
 namespace gfs::bus {
 
 namespace {
 
-constexpr std::size_t kTextMax = 1024;
-constexpr std::size_t kReasonsMax = 8;
-constexpr std::size_t kReasonMax = 128;
+constexpr std::size_t kTextMax = 1024, kAdviceMax = 256;
 
 // The longest deadline (49 days): the envelope has 32 bits of milliseconds.
 constexpr Duration kDeadlineMax = std::chrono::milliseconds(UINT32_MAX);
@@ -27,30 +27,24 @@ constexpr std::size_t kPassedMax = 256;
 // Payloads from this size on wait for room on their connection.
 constexpr std::size_t kLargeAnswer = 64 << 10;
 
-// Not in the middle of a UTF-8 character.
-std::string cut(std::string text, std::size_t size = kTextMax) {
-  if (text.size() <= size) return text;
-  while (size > 0 && (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80) --size;
-  text.resize(size);
-  return text;
+void put_error(const Error& error, Envelope& header) {
+  WireReasons why = pack_reasons(error.why);
+  header.code = std::to_underlying(error.code);
+  header.text = cut_text(error.message, kTextMax);
+  header.why = std::move(why.texts);
+  if (header.v == kPublicProtocol) return;
+  header.cause = std::to_underlying(error.cause);
+  header.why_fields = std::move(why.fields);
+  header.advice = cut_text(error.advice, kAdviceMax);
 }
 
-// The failed steps of an error for the envelope: the latest ones, if there are many.
-std::vector<std::string> packed(const std::vector<Reason>& why) {
-  std::vector<std::string> out;
-  for (std::size_t i = why.size() - std::min(why.size(), kReasonsMax); i < why.size(); ++i) {
-    out.push_back(cut(why[i].server, kReasonMax));
-    out.push_back(cut(why[i].reason, kReasonMax));
-  }
-  return out;
-}
-
-std::vector<Reason> unpacked(std::vector<std::string> why) {
-  std::vector<Reason> out;
-  for (std::size_t i = 0; i + 1 < why.size() && out.size() < kReasonsMax; i += 2) {
-    out.push_back({cut(std::move(why[i]), kReasonMax), cut(std::move(why[i + 1]), kReasonMax)});
-  }
-  return out;
+Error error_in(Envelope header) {
+  return {.code = static_cast<Code>(header.code),
+          .message = cut_text(std::move(header.text), kTextMax),
+          .why = unpack_reasons(header.why, header.why_fields),
+          .cause = static_cast<Cause>(header.cause),
+          .reported = true,
+          .advice = cut_text(std::move(header.advice), kAdviceMax)};
 }
 
 // Drops the replies that a GivenUp message names, and returns how many were still waiting.
@@ -134,7 +128,7 @@ ProgressNotices::Hooks Endpoint::notice_hooks() {
     return request.task == 0 || (advances_ && advances_(request.chunk));
   };
   const auto send = [this](const Peer& to, std::vector<std::uint64_t> ids) {
-    const Envelope header = envelope(MessageType::reply, InProgress::kind);  // with the id 0
+    const Envelope header = reply_to(to, InProgress::kind);  // with the id 0
     return bus_.send(to, Frames{encode(header), encode(InProgress{std::move(ids)}), {}});
   };
   return {advances, send, [this](std::uint64_t task) { cancel_handler(task); }};
@@ -182,12 +176,19 @@ void Endpoint::serve_stale(const std::function<void()>& add, std::function<std::
 Envelope Endpoint::envelope(MessageType type, std::string_view kind, ServerId receiver) {
   ++counters_.sent[std::to_underlying(type)];
   Envelope envelope;
+  envelope.v = type == MessageType::event ? kPublicProtocol : options_.protocol;
   envelope.cluster = cluster_;
   envelope.type = type;
   envelope.role = options_.role;
   envelope.kind = kind;
   envelope.to = receiver;
   return envelope;
+}
+
+Envelope Endpoint::reply_to(const Peer& peer, std::string_view kind) {
+  Envelope header = envelope(MessageType::reply, kind);
+  if (peer.is_public) header.v = kPublicProtocol;
+  return header;
 }
 
 Future<Frames> Endpoint::start_call(Peer to, Outgoing out, CallOptions options) {
@@ -267,9 +268,6 @@ Result<> Endpoint::send_event(std::string topic, Outgoing out) {
 }
 
 Result<> Endpoint::admit(const Envelope& header, Roles senders, bool known) const {
-  if (header.v != kProtocolVersion) {
-    return fail(Code::wrong_version, "this node uses protocol version {}, not {}", kProtocolVersion, header.v);
-  }
   bool foreign = header.cluster.nil() ? !cluster_.nil() && header.kind != Hello::kind && !known
                                       : !cluster_.nil() && header.cluster != cluster_;
   if (foreign) {
@@ -281,8 +279,10 @@ Result<> Endpoint::admit(const Envelope& header, Roles senders, bool known) cons
                 self_);
   }
   if (senders != 0 && (!std::has_single_bit(header.role) || (header.role & senders) == 0)) {
-    return fail(Code::not_allowed, "{} may not be sent by role {} ({})", header.kind, header.role,
-                name_of(static_cast<Role>(header.role)));
+    return with_advice(
+        (senders & kAnyClient) == kAdmin ? "only an admin can do this; use an admin key (--key FILE)" : "",
+        fail(Code::not_allowed, "{} may not be sent by role {} ({})", header.kind, header.role,
+             name_of(static_cast<Role>(header.role))));
   }
   return {};
 }
@@ -305,7 +305,7 @@ void Endpoint::on_message(const Peer& from, Frames frames) {
     case MessageType::request:
     case MessageType::cast:
       ++counters_.received[std::to_underlying(header->type)];
-      return on_request(from, std::move(*header), std::move(frames));
+      return on_any_request(from, std::move(*header), std::move(frames));
     case MessageType::data:
     case MessageType::event:
       break;
@@ -334,14 +334,43 @@ void Endpoint::on_reply(const Peer& from, Envelope header, Frames frames) {
   PendingCalls::Call pending = calls_.take_answered(header.id);
   if (pending.index && header.index != 0) *pending.index = header.index;
   if (pending.behind_ms) *pending.behind_ms = header.behind_ms;
-  if (header.v != kProtocolVersion) {
-    pending.end(fail(Code::wrong_version, "{} answered in protocol version {}", pending.peer.text(), header.v));
+  if (header.v != options_.protocol || header.speaks != 0) {
+    Error error = peer_has_protocol(options_.protocol, header.speaks != 0 ? header.speaks : header.v);
+    error.message = fmt::format("{} to {}: {}", pending.kind, from.text(), error.message);
+    pending.end(fail(std::move(error)));
   } else if (header.code != 0) {
-    pending.end(fail(Error{static_cast<Code>(header.code), cut(std::move(header.text)), unpacked(std::move(header.why)),
-                           Cause::reported}));
+    pending.end(fail(error_in(std::move(header))));
   } else {
     pending.end(std::move(frames));
   }
+}
+
+void Endpoint::on_any_request(const Peer& from, Envelope header, Frames frames) {
+  if (header.v == options_.protocol) return on_request(from, std::move(header), std::move(frames));
+  const Roles role = frames.sender ? Roles{frames.sender->role} : header.role;
+  const bool is_own = header.kind == Hello::kind && is_own_client(decode<Hello>(frames.body).value_or(Hello()).program);
+  if (!is_own && is_of_public_client(header, role))
+    return on_request({from.address, from.route, true}, std::move(header), std::move(frames));
+  const Error refusal = refusal_of_protocol(options_.program, options_.protocol, header.v);
+  const OtherProtocol other{static_cast<Role>(role), header.v, bus_.sender_host(), frames.sender.get()};
+  ++counters_.refused;
+  log::write_limited(log::Level::warn, "other_version_refused",
+                     {{"host", other.host},
+                      {"key", frames.sender ? frames.sender->name : ""},
+                      {"role", name_of(other.role)},
+                      {"protocol", header.v},
+                      {"upgrade", header.v < options_.protocol ? "that machine" : "this machine"}});
+  // A node of another cluster is no concern of this one.
+  const bool is_foreign = !header.cluster.nil() && header.cluster != cluster_;
+  if (protocol_observer_ && !is_foreign) protocol_observer_(other);
+  if (header.type != MessageType::request) return;
+  // The sender understands only a reply with its own number.
+  Envelope reply = envelope(MessageType::reply, {});
+  reply.v = header.v;
+  reply.speaks = options_.protocol;
+  reply.id = header.id;
+  put_error(refusal, reply);
+  (void)bus_.send(from, Frames{encode(reply), {}, {}});
 }
 
 void Endpoint::on_request(const Peer& from, Envelope header, Frames frames) {
@@ -476,7 +505,7 @@ void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Res
     ++counters_.withdrawn;
     return;
   }
-  Envelope header = envelope(MessageType::reply, {});
+  Envelope header = reply_to(to, {});
   header.id = id;
   header.index = index == 0 && index_ ? index_() : index;
   header.behind_ms = behind_ms_ ? behind_ms_() : behind_ms;
@@ -486,9 +515,7 @@ void Endpoint::answer(const Peer& to, std::uint64_t id, std::uint64_t index, Res
     frames.body = std::move(result->body);
     frames.payload = std::move(result->payload);
   } else {
-    header.code = static_cast<std::uint16_t>(result.error().code);
-    header.text = cut(result.error().message);
-    header.why = packed(result.error().why);
+    put_error(result.error(), header);
   }
   frames.envelope = encode(header);
   const bool large = frames.payload.size() >= kLargeAnswer && !to.dialled();
@@ -522,6 +549,9 @@ void Endpoint::on_data(Frames frames) {
   ++counters_.received[std::to_underlying(MessageType::data)];
   if (frames.sender) header->role = frames.sender->role;
   note_usage(header->role, frames.sender.get(), {.bytes_received = frames.size()});
+  if (header->v != options_.protocol && !is_of_public_client(*header, header->role))
+    return refuse("data", header->kind.substr(0, 64),
+                  refusal_of_protocol(options_.program, options_.protocol, header->v));
   auto found = data_methods_.find(header->kind);
   Result<> admitted =
       admit(*header, found == data_methods_.end() ? 0 : found->second.senders, frames.sender != nullptr);
@@ -542,6 +572,8 @@ void Endpoint::on_event(const Address& publisher, std::string topic, Frames fram
   Result<Envelope> header = decode<Envelope>(frames.envelope);
   if (!header) return refuse(publisher, "?", header.error());
   ++counters_.received[std::to_underlying(MessageType::event)];
+  if (header->v != kPublicProtocol)
+    return refuse(publisher, header->kind.substr(0, 64), peer_has_protocol(kPublicProtocol, header->v));
   Result<> admitted = admit(*header, 0, frames.sender != nullptr);
   auto found = event_handlers_.find(header->kind);
   if (admitted && found == event_handlers_.end()) return;
@@ -552,8 +584,7 @@ void Endpoint::on_event(const Address& publisher, std::string topic, Frames fram
 void Endpoint::on_link_lost(const Peer& peer, const LinkLoss& loss) {
   if (stopped_) return;
   calls_.note_link_lost(peer);
-  const bool rejected = loss.cause == Cause::key_revoked || loss.cause == Cause::other_keys;
-  const Code never = rejected ? Code::not_allowed : Code::unreachable;
+  const Code never = is_rejection(loss.cause) ? Code::not_allowed : Code::unreachable;
   calls_.end_all(peer, loss.never_connected ? never : Code::lost_link, loss.reason, loss.cause);
   if (link_observer_) link_observer_(peer, loss);
 }

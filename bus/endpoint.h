@@ -119,11 +119,12 @@ class Endpoint final : public Bus::Receiver {
  public:
   struct Options {
     Role role = kClient;
-    std::string program;                     // for Hello and logs: "gfs-master 0.1.0"
+    std::string program;                     // for Hello and logs: "gfs-master 0.8.0"
     std::size_t calls_max = 65536;           // in flight
     std::size_t handlers_max = 8192;         // running; with keys, those for one client at most half as many, ...
     std::uint64_t asked_max = 128ull << 20;  // ... with at most so many bytes of requests
     bool seeks = false;                      // it goes to the leader of a group itself
+    std::uint32_t protocol = kProtocolVersion;
   };
 
   Endpoint(Executor& executor, Random& random, Bus& bus, Options options);
@@ -135,6 +136,12 @@ class Endpoint final : public Bus::Receiver {
   // This node, if it is a chunkserver: it refuses messages that name another one.
   void set_self(ServerId self) { self_ = self; }
   ServerId self() const { return self_; }
+  // Imitates another version of gfs.
+  void set_protocol(std::uint32_t protocol) { options_.protocol = protocol; }
+  // Called for each request or cast that is refused for its protocol number.
+  void on_other_protocol(std::function<void(const OtherProtocol&)> observer) {
+    protocol_observer_ = std::move(observer);
+  }
   // The log index for the answers of this node, if it is a master.
   void set_index(std::function<std::uint64_t()> index) { index_ = std::move(index); }
   // Checks the sender of each order (a message that only masters may send), as its role is only its own claim.
@@ -295,7 +302,10 @@ class Endpoint final : public Bus::Receiver {
   void refuse(const std::string& from, std::string_view kind, const Error& error);
   Task<EncodedReply> ask_for(Address to, Envelope header, Frames frames, Duration left,
                              std::shared_ptr<std::uint64_t> index);
+  // Serves a request of this node's protocol or of the public one, and refuses any other.
+  void on_any_request(const Peer& from, Envelope header, Frames frames);
   void on_request(const Peer& from, Envelope header, Frames frames);
+  Envelope reply_to(const Peer& peer, std::string_view kind);
   void note_usage(Roles role, const Identity* sender, const Usage& usage) const {
     if (usage_observer_ && (role & kAnyClient) != 0) usage_observer_(sender, usage);
   }
@@ -347,6 +357,7 @@ class Endpoint final : public Bus::Receiver {
   std::function<Result<>(const Peer&)> order_guard_;
   std::function<void(ClientId, const Identity&)> change_observer_;
   std::function<std::int64_t()> behind_ms_, stale_behind_ms_;
+  std::function<void(const OtherProtocol&)> protocol_observer_;
   Elsewhere elsewhere_;
   std::function<bool(ChunkHandle)> advances_;
   UsageObserver usage_observer_;

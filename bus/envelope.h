@@ -7,10 +7,9 @@
 #include "base/id.h"
 #include "bus/codec/fields.h"
 #include "bus/messages/types.h"
+#include "bus/protocol.h"
 
 namespace gfs::bus {
-
-inline constexpr std::uint32_t kProtocolVersion = 1;
 
 enum class MessageType : std::uint8_t { request = 1, reply = 2, cast = 3, data = 4, event = 5 };
 
@@ -40,11 +39,22 @@ struct Envelope {
   bool stale_ok = false;
   // Requests: for up to this long, each InProgress starts `deadline_ms` again. Left out if 0.
   std::uint32_t longest_ms = 0;
+  // Replies with an error, to gfs's own programs: its other fields (wire_reasons.h). Left out if they are all empty.
+  std::uint8_t cause = 0;
+  std::vector<std::uint32_t> why_fields;
+  std::string advice;
+  // The reply that refuses a request for its number, and repeats that in `v`: the sender's own number. Left out if 0.
+  // Every protocol has this key.
+  std::uint32_t speaks = 0;
+  // Of a received envelope: it has `index`, which the public protocol has only in replies. Not a key itself.
+  bool has_reply_keys = false;
 
   template <class Packer>
   void msgpack_pack(Packer& packer) const {
-    packer.pack_map(13u + (behind_ms < 0 ? 0u : 1u) + (to.nil() ? 0u : 1u) + (seeks ? 1u : 0u) +
-                    (ticket.empty() ? 0u : 1u) + (stale_ok ? 1u : 0u) + (longest_ms == 0 ? 0u : 1u));
+    const bool has_details = cause != 0 || !why_fields.empty() || !advice.empty();
+    packer.pack_map(13u + (speaks == 0 ? 0u : 1u) + (has_details ? 3u : 0u) + (behind_ms < 0 ? 0u : 1u) +
+                    (to.nil() ? 0u : 1u) + (seeks ? 1u : 0u) + (ticket.empty() ? 0u : 1u) + (stale_ok ? 1u : 0u) +
+                    (longest_ms == 0 ? 0u : 1u));
     pack_fields(packer, "v", v, "cluster", cluster, "type", type, "role", role, "kind", kind, "id", id, "request",
                 request, "deadline_ms", deadline_ms, "code", code, "text", text, "trace", trace, "index", index, "why",
                 why);
@@ -54,13 +64,22 @@ struct Envelope {
     if (!ticket.empty()) pack_fields(packer, "ticket", ticket);
     if (stale_ok) pack_fields(packer, "stale_ok", stale_ok);
     if (longest_ms != 0) pack_fields(packer, "longest_ms", longest_ms);
+    if (speaks != 0) pack_fields(packer, "speaks", speaks);
+    if (has_details) pack_fields(packer, "cause", cause, "why_fields", why_fields, "advice", advice);
   }
   bool unpack_fields(Unpacker& in) {
-    return named_fields<void>("v", v, "cluster", cluster, "type", type, "role", role, "kind", kind, "id", id, "request",
-                              request, "deadline_ms", deadline_ms, "code", code, "text", text, "trace", trace, "index",
-                              index, "why", why, "behind_ms", behind_ms, "to", to, "seeks", seeks, "ticket", ticket,
-                              "stale_ok", stale_ok, "longest_ms", longest_ms)
-        .unpack(in);
+    constexpr std::uint64_t kAbsent = UINT64_MAX;
+    index = kAbsent;
+    const bool unpacked =
+        named_fields<void>("v", v, "cluster", cluster, "type", type, "role", role, "kind", kind, "id", id, "request",
+                           request, "deadline_ms", deadline_ms, "code", code, "text", text, "trace", trace, "index",
+                           index, "why", why, "behind_ms", behind_ms, "to", to, "seeks", seeks, "ticket", ticket,
+                           "stale_ok", stale_ok, "longest_ms", longest_ms, "cause", cause, "why_fields", why_fields,
+                           "advice", advice, "speaks", speaks)
+            .unpack(in);
+    has_reply_keys = index != kAbsent;
+    if (!has_reply_keys) index = 0;
+    return unpacked;
   }
 
  private:

@@ -20,7 +20,7 @@ struct Machine {
   std::optional<ServerInfo> server;
 };
 
-// The name of the master's machine. A leader before 0.3.0 does not tell it; then this is its address.
+// The name of the master's machine. If it has none, this is its address.
 const std::string& name_of(const ListMasters::Master& master);
 
 // Whether the master has stopped answering the leader.

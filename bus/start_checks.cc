@@ -31,7 +31,8 @@ Result<> check_node_key(const std::string& directory, const std::string& token, 
   if (!there && errno == EACCES) return {};
   if (there && key.st_uid != ::geteuid() && key.st_uid != 0) {
     if (::stat(directory.c_str(), &around) == 0 && around.st_uid != key.st_uid && around.st_uid != 0)
-      return fail(Code::refused, "the key {} belongs to another user than its directory", path);
+      return with_advice("give the key and its directory the same owner",
+                         fail(Code::refused, "the key {} belongs to another user than its directory", path));
     if ((key.st_mode & 077) == 0) return {};
     return fail(Code::refused, "other users can read the key {}; run `chmod 600 {}`", path, path);
   }

@@ -94,9 +94,10 @@ class DiskLock {
 class Disk {
  public:
   enum class Mode : std::uint8_t {
-    read,        // must exist
-    write,       // created if missing
-    create_new,  // already_exists if it is there
+    read,            // must exist
+    write,           // created if missing
+    create_new,      // already_exists if it is there
+    create_private,  // the same, and only its owner may read it
   };
   struct Entry {
     std::string name;

@@ -1,6 +1,6 @@
 // DuplicatedFile: a small file that cannot be rebuilt, and is therefore stored twice, as NAME and NAME.copy.
 //
-// Both end with a CRC32C. NAME is written first, and older programs know only that one.
+// Both end with a CRC32C. NAME is written first.
 #pragma once
 
 #include <string>

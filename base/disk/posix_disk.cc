@@ -112,8 +112,9 @@ Result<std::unique_ptr<DiskLock>> take_lock(const std::string& path) {
     ssize_t size = ::pread(number, text, sizeof text, 0);
     long holder = 0;
     std::from_chars(text, text + std::max<ssize_t>(size, 0), holder);
-    if (holder > 0) return fail(Code::in_use, "{} is held by process {}", path, holder);
-    return fail(Code::in_use, "{} is held by another process", path);
+    constexpr std::string_view kAdvice = "stop the other process, or connect to it with --master";
+    if (holder > 0) return with_advice(kAdvice, fail(Code::in_use, "{} is held by process {}", path, holder));
+    return with_advice(kAdvice, fail(Code::in_use, "{} is held by another process", path));
   }
   // For operators, and for the message above; the lock itself is in the kernel.
   std::string pid = fmt::format("{}\n", ::getpid());
@@ -194,7 +195,8 @@ std::string PosixDisk::full(const std::string& path) const {
 Future<std::shared_ptr<File>> PosixDisk::open(std::string path, Mode mode) {
   auto work = [path = full(path), mode, parts = *parts_]() -> Result<std::shared_ptr<File>> {
     int flags = mode == Mode::read ? O_RDONLY : mode == Mode::write ? O_RDWR | O_CREAT : O_RDWR | O_CREAT | O_EXCL;
-    Result<std::shared_ptr<const Descriptor>> opened = open_plain_file(path, flags, parts.is_private ? 0600 : 0640);
+    Result<std::shared_ptr<const Descriptor>> opened =
+        open_plain_file(path, flags, parts.is_private || mode == Mode::create_private ? 0600 : 0640);
     if (!opened) return fail(std::move(opened));
     if (parts.closes_on_workers) {
       auto close = [descriptor = *opened, workers = parts.workers](File* file) mutable {

@@ -4,8 +4,8 @@
 // took half of the build time. This one instantiates nothing before encode() or decode() of the message is
 // instantiated.
 //
-// A struct with `unused_fields()` leaves out that many of its last fields. An op that does not use a newer field then keeps
-// the digest that an older master computes.
+// A struct with `unused_fields()` leaves out that many of its last fields. That keeps the stored digests of ops, and
+// shortens the rows of listings.
 #pragma once
 
 #include <array>

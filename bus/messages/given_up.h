@@ -1,6 +1,6 @@
 // GivenUp: the sender has cancelled these requests, so their replies need not be sent.
 //
-// It is sent as a reply with id 0, which matches no request, so older versions silently ignore it.
+// It is sent as a reply with id 0, which matches no request.
 #pragma once
 
 #include "bus/messages/types.h"

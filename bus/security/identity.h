@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "bus/messages/types.h"
 #include "bus/security/key.h"
@@ -17,5 +18,8 @@ struct Identity {
   std::string node;       // the id of the server or master that owns the key; empty: not bound to a node
   std::string path = {};  // the directory to which the key is limited; empty: no limit
 };
+
+// For a request that a key's `path` does not allow.
+inline constexpr std::string_view kOutsideScopeAdvice = "use a path inside that directory, or another key (--key FILE)";
 
 }  // namespace gfs::bus

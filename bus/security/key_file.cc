@@ -27,17 +27,21 @@ constexpr std::string_view kVersionLine = "\n# masters_version = ";
 constexpr std::string_view kTokenLine = "\n# used_token = ";
 constexpr std::string_view kMachineLine = "\n# of_machine = true";
 
-constexpr std::string_view kOwnedByAnotherUser = "belongs to another user";
+constexpr std::string_view kCheckOption = "check --key and GFS_KEY";
+constexpr std::string_view kUseToken = "exchange it for a key with `gfs-cli join TOKEN`";
+constexpr std::string_view kCheckMode = "check the owner and mode of the file and its directories (`ls -l`)";
 
 // Checks the open descriptor, because the path may refer to a different file by now.
 Result<> check_private(int file, const std::string& path) {
   struct stat status{};
   if (::fstat(file, &status) != 0) return fail(Code::io_error, "{}: {}", path, std::strerror(errno));
-  if (!S_ISREG(status.st_mode)) return fail(Code::refused, "the key {} is not a regular file", path);
+  if (!S_ISREG(status.st_mode))
+    return with_advice(kCheckOption, fail(Code::refused, "the key {} is not a regular file", path));
   if (status.st_uid != ::geteuid() && status.st_uid != 0)
-    return fail(Code::refused, "the key {} {}", path, kOwnedByAnotherUser);
+    return with_cause(Cause::key_of_other_user, fail(Code::refused, "the key {} belongs to another user", path));
   if ((status.st_mode & 077) != 0)
-    return fail(Code::refused, "other users can read the key {}; run `chmod 600 {}`", path, path);
+    return with_advice(kKeyExposedAdvice,
+                       fail(Code::refused, "other users can read the key {}; run `chmod 600 {}`", path, path));
   return {};
 }
 
@@ -51,20 +55,27 @@ bool is_base64(std::string_view text) {
   return text.size() >= kSecretSize && !text.starts_with('/') && std::ranges::all_of(text, fits) && has(::isupper);
 }
 
-Error open_error(const std::string& path, int number) {
+std::unexpected<Error> open_error(const std::string& path, int number) {
   if (Token::looks_like_one(path))
-    return {Code::invalid_argument, "a token was given where the path of a key file is expected", {}};
-  if (has_secret(path) || is_base64(path))
-    return {Code::invalid_argument, "the key itself was given where the path of a key file is expected", {}};
+    return with_advice(kUseToken,
+                       fail(Code::invalid_argument, "a token was given where the path of a key file is expected"));
+  if (has_secret(path) || is_base64(path)) {
+    return with_advice(
+        "save the key in a file with mode 600, and set GFS_KEY or --key to its path",
+        fail(Code::invalid_argument, "the key itself was given where the path of a key file is expected"));
+  }
   // The file may be on a disk that is not mounted, so this must not look like a node without a key.
   std::error_code unknown;
   if (number == ENOENT && std::filesystem::is_symlink(path, unknown))
-    return {Code::refused, fmt::format("the key {} is a symbolic link to a file that does not exist", path), {}};
+    return with_advice(kCheckOption,
+                       fail(Code::refused, "the key {} is a symbolic link to a file that does not exist", path));
   if (struct stat status{}; number == EACCES && ::stat(path.c_str(), &status) == 0 && status.st_uid != ::geteuid())
-    return {Code::io_error, fmt::format("cannot read the key {}: it {}", path, kOwnedByAnotherUser), {}};
-  return {number == ENOENT ? Code::not_found : Code::io_error,
-          fmt::format("cannot read the key {}: {}", path, std::strerror(number)),
-          {}};
+    return with_cause(Cause::key_of_other_user,
+                      fail(Code::io_error, "cannot read the key {}: it belongs to another user", path));
+  const bool is_missing = number == ENOENT;
+  return with_advice(
+      is_missing ? "check --key and GFS_KEY, or create a key with `gfs-cli join TOKEN`" : kCheckMode,
+      fail(is_missing ? Code::not_found : Code::io_error, "cannot read the key {}: {}", path, std::strerror(number)));
 }
 
 // A link to a key file survives when the key is replaced. Other links are not followed, so that no other file can be
@@ -111,7 +122,7 @@ Result<> write_all(int file, std::string_view text, const std::string& path) {
 
 Result<std::string> read_private_file(const std::string& path) {
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  if (file.get() < 0) return fail(open_error(path, errno));
+  if (file.get() < 0) return open_error(path, errno);
   Result<> checked = check_private(file.get(), path);
   if (!checked) return fail(std::move(checked));
   std::string text(kFileMax + 1, '\0');
@@ -119,7 +130,8 @@ Result<std::string> read_private_file(const std::string& path) {
   while (size < text.size()) {
     const ssize_t got = ::read(file.get(), text.data() + size, text.size() - size);
     if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return fail(Code::io_error, "cannot read the key {}: {}", path, std::strerror(errno));
+    if (got < 0)
+      return with_advice(kCheckMode, fail(Code::io_error, "cannot read the key {}: {}", path, std::strerror(errno)));
     if (got == 0) break;
     size += static_cast<std::size_t>(got);
   }
@@ -129,7 +141,7 @@ Result<std::string> read_private_file(const std::string& path) {
 }
 
 std::string_view advice_on_key(const Error& error, std::string_view otherwise) {
-  if (!error.message.ends_with(kOwnedByAnotherUser)) return otherwise;
+  if (error.cause != Cause::key_of_other_user) return otherwise;
   return "if this daemon has been run as root, give its directory back to its user, as with `chown -R gfs:gfs DIR`";
 }
 
@@ -190,9 +202,12 @@ std::string KeyFile::text() const {
 }
 
 Result<KeyFile> KeyFile::parse(std::string_view text, std::string name) {
-  if (Token::looks_like_one(text)) return fail(Code::malformed, "{} contains a token, not a key", name);
+  if (Token::looks_like_one(text))
+    return with_advice(kUseToken, fail(Code::malformed, "{} contains a token, not a key", name));
   Result<Config> config = Config::parse(text, name);
-  if (!config) return fail(Code::malformed, "{} is not a key file", name);  // the parser might quote the secret
+  if (!config)
+    return with_advice(kCheckOption,
+                       fail(Code::malformed, "{} is not a key file", name));  // the parser might quote the secret
   std::string cluster, key, secret;
   std::vector<std::string> masters;
   KeyFile file;
@@ -210,7 +225,8 @@ Result<KeyFile> KeyFile::parse(std::string_view text, std::string name) {
   sodium_memzero(secret.data(), secret.size());
   const std::optional<ClusterId> id = ClusterId::parse(cluster);
   if (!open || !own || !id)
-    return fail(Code::malformed, "{} is incomplete: a key file needs cluster, key and secret", name);
+    return with_advice(kCheckOption,
+                       fail(Code::malformed, "{} is incomplete: a key file needs cluster, key and secret", name));
   file.cluster = *id;
   file.pair = {*open, *own};
   if (const std::size_t at = text.find(kVersionLine); at != text.npos)

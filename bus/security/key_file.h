@@ -12,6 +12,9 @@
 
 namespace gfs::bus {
 
+inline constexpr std::string_view kKeyExposedAdvice =
+    "restrict its mode; if others may have copied it, also run `key renew`";
+
 struct KeyFile {
   ClusterId cluster;
   std::string name;  // the display name of the key
@@ -20,7 +23,7 @@ struct KeyFile {
   std::vector<KnownMaster> masters;
   bool beside = false;  // a node wrote the file while its cluster was migrating to keys
   // The version of the key list that `masters` came from (endorsement.h). This field and the following ones are stored
-  // as TOML comments, which 0.1.0 ignores.
+  // as TOML comments.
   std::uint64_t version = 0;
   PublicKey token = {};     // the public key of the token that was used for this key; nil: not known
   bool of_machine = false;  // it came from a MachineToken, so `name` is also the name of the chunkserver

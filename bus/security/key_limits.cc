@@ -24,8 +24,9 @@ Result<> KeyLimits::check_scope(std::string_view kind, const std::optional<Place
                         places->inodes.empty() && places->pack.value == 0 && !places->part && !places->snapshot;
   if (anywhere) return {};
   if (!places || !scope_check_) {
-    return fail(Code::not_allowed, "the key of {} is only for {}, and {} is not limited to that directory",
-                caller.sender->name, caller.sender->path, kind);
+    return with_advice(kOutsideScopeAdvice,
+                       fail(Code::not_allowed, "the key of {} is only for {}, and {} is not limited to that directory",
+                            caller.sender->name, caller.sender->path, kind));
   }
   return scope_check_(caller, *places);
 }

@@ -3,7 +3,6 @@
 #include <set>
 
 #include "base/scope_exit.h"
-#include "bus/dial_errors.h"
 #include "bus/security/introductions.h"
 #include "bus/security/roles.h"
 
@@ -30,7 +29,7 @@ Task<JoinCluster::Reply> ask_masters(Endpoint& endpoint, std::vector<KnownMaster
     Result<JoinCluster::Reply> reply = co_await endpoint.call(Peer::at(to), question, options).outcome();
     if (reply) co_return std::move(*reply);
     const Error& error = reply.error();
-    if (error.code == Code::unavailable || error.message.contains(kNoQuorum)) busy = error;
+    if (error.code == Code::unavailable || error.cause == Cause::no_quorum) busy = error;
     if (error.code == Code::not_allowed) refuser = to;
     if (error.code == Code::not_allowed || error.code == Code::unreachable) {
       failed.insert(to);
@@ -40,9 +39,11 @@ Task<JoinCluster::Reply> ask_masters(Endpoint& endpoint, std::vector<KnownMaster
     }
     const auto has_failed = [&](const KnownMaster& one) { return failed.contains(one.address); };
     if (!refuser.empty() && std::ranges::all_of(masters, has_failed)) {
-      co_await fail(Code::not_allowed,
-                    "the master at {} does not accept this token: it was already used, was revoked, or has expired",
-                    refuser);
+      co_await with_advice(
+          "ask an admin for a new token (`key invite`)",
+          fail(Code::not_allowed,
+               "the master at {} does not accept this token: it was already used, was revoked, or has expired",
+               refuser));
     }
     if (!may_pass(error.code)) co_await fail(Error(error));
     if (endpoint.executor().now() >= end) co_await fail(busy.value_or(error));

@@ -12,8 +12,7 @@ constexpr std::uint32_t kWaitMs = 20'000;
 constexpr Duration kKeyCallTimeout = 10s;  // allows for a handshake over a slow link
 constexpr Duration kKeyRetryDelay = 200ms, kHedge = 250ms;
 constexpr Retry kWatchPauses{Retry::Kind::jittered, kKeyRetryDelay, 2s, 0};
-constexpr Duration kWarnAfter = 5s;        // a new key needs a moment to reach all masters, and so does a new leader
-constexpr Duration kOldMasterDelay = 60s;  // the retry delay if the master's version does not support keys
+constexpr Duration kWarnAfter = 5s;  // a new key needs a moment to reach all masters, and so does a new leader
 
 }  // namespace
 
@@ -64,12 +63,11 @@ Task<> KeyWatch::run() {
     attempt = done ? 0 : attempt + 1;
     if (done) continue;
     ++failures_;
-    const bool old = done.error().code == Code::unknown_kind && !keys_.used();
     const Instant now = endpoint_.executor().now();
     if (attempt == 1) failing_since = now;
     const log::Level level = now - failing_since < kWarnAfter ? log::Level::debug : log::Level::warn;
     if (keys_.used()) log::write_limited(level, "keys_not_heard", {{"why", done.error().text()}});
-    co_await endpoint_.executor().sleep(old ? kOldMasterDelay : kWatchPauses.delay(attempt / 3, endpoint_.random()));
+    co_await endpoint_.executor().sleep(kWatchPauses.delay(attempt / 3, endpoint_.random()));
   }
 }
 

@@ -79,8 +79,8 @@ void Keyring::set(std::vector<Known> all, bool open) {
 }
 
 bool Keyring::update(std::vector<Known> all, bool open, std::uint64_t version) {
-  if (version != 0 && version < listed_version_ && !MUTANT("own_key_list_only")) return false;
-  if (version != 0 && version < version_ && !MUTANT("own_key_list_only")) {
+  if (version < listed_version_ && !MUTANT("own_key_list_only")) return false;
+  if (version < version_ && !MUTANT("own_key_list_only")) {
     const auto is_master = [](const Known& one) { return one.identity.role == kMaster; };
     std::erase_if(all, [&](const Known& one) { return is_master(one) && !find(one.identity.key); });
     std::ranges::copy_if(listed_, std::back_inserter(all), is_master);

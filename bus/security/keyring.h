@@ -56,7 +56,7 @@ class Keyring {
 
   // Replaces the authorized keys. With `open`, connections without a key are accepted as well.
   void set(std::vector<Known> all, bool open = false);
-  // The same for a list with a version (0: from a master of 0.1.0). Returns false, and changes nothing, if this process
+  // The same for a list with a version. Returns false, and changes nothing, if this process
   // already has a newer list. A list that is only older than the key file does not change which masters are trusted.
   bool update(std::vector<Known> all, bool open, std::uint64_t version);
   // Trusts these masters, too, until there is a list that is at least as new. The caller has checked the chain.

@@ -16,7 +16,10 @@ constexpr int kUrlBase64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
 constexpr std::size_t kSecretSize = 32, kCheckSize = 4, kMachinePartMax = 1 + 255 + kSecretSize + kCheckSize;
 
 Error damaged_machine_token() {
-  return {Code::malformed, "this token is incomplete: copy the whole line that `gfs-cli machine invite` printed", {}};
+  return with_advice(kBadTokenAdvice,
+                     fail(Code::malformed,
+                          "this token is incomplete: copy the whole line that `gfs-cli machine invite` printed"))
+      .error();
 }
 
 // Fills in the name, and the master's secret if there is one.

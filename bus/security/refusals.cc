@@ -31,9 +31,9 @@ LinkLoss Refusals::judge(const Address& address, LinkLoss loss, const Keyring* k
     if (takes_none) loss = {true, "it does not use keys yet"};
   } else if (refused) {
     loss.cause = Cause::key_revoked;
-    loss.reason = fmt::format("{}: {}", kNotLetIn, kKeyRevoked);
+    loss.reason = fmt::format("{}: this key was revoked or has expired", kNotLetIn);
   } else if (closed) {
-    loss.cause = Cause::other_keys;
+    loss.cause = keys != nullptr ? Cause::other_keys : Cause::key_required;
     loss.reason = fmt::format(
         "{}: {}", kNotLetIn,
         keys != nullptr ? "it has a different key than this key file expects; it is of another cluster, or was replaced"

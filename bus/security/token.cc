@@ -19,7 +19,11 @@ constexpr std::size_t kBytesMax = 32 + 16 + 1 + Token::kMastersMax * (32 + 1 + k
 constexpr std::size_t kPastedMax = 64 << 10;
 constexpr std::size_t kTypicalDomainMax = 15;  // the longest domain expected after a host name "gfs1."
 
-Error malformed() { return {Code::malformed, "this token is cut off or was changed; copy all of it again", {}}; }
+Error malformed() {
+  return with_advice(kBadTokenAdvice,
+                     fail(Code::malformed, "this token is cut off or was changed; copy all of it again"))
+      .error();
+}
 
 bool is_part_of_token(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
@@ -68,7 +72,8 @@ std::string Token::text() const {
 Result<Token> Token::parse(std::string_view pasted) {
   const std::string unwrapped = unwrap_token(pasted);
   std::string_view text = unwrapped;
-  if (!text.starts_with(kBegin)) return fail(Code::malformed, "this is not a token: a token begins with `{}`", kBegin);
+  if (!text.starts_with(kBegin))
+    return with_advice(kBadTokenAdvice, fail(Code::malformed, "this is not a token: a token begins with `{}`", kBegin));
   if (text.size() > 2 * kBytesMax) return fail(malformed());
   text.remove_prefix(kBegin.size());
   std::string bytes(kBytesMax, '\0');

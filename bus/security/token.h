@@ -40,4 +40,8 @@ struct Token {
 // characters, and a full stop at its end. The token's checksum shows whether the rest is intact.
 std::string unwrap_token(std::string_view pasted);
 
+// For a text that is not a whole token.
+inline constexpr std::string_view kBadTokenAdvice =
+    "copy the whole token again, or ask an admin for a new one (`key invite`)";
+
 }  // namespace gfs::bus

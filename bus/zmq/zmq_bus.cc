@@ -441,8 +441,12 @@ void ZmqBus::on_routed(const Parts& parts) {
   } else if (parts.count() == 2 && keys_ == nullptr && !listening_too_.control.empty()) {
     routes_[peer.route].heard = loop_.now();  // only the peers in this process take joined replies
   }
+  routed_ = &parts;
   if (receiver_ != nullptr) receiver_->on_message(peer, std::move(frames));
+  routed_ = nullptr;
 }
+
+std::string ZmqBus::sender_host() const { return routed_ == nullptr ? std::string() : routed_->from(); }
 
 void ZmqBus::on_pulled(const Parts& parts) {
   Frames frames;

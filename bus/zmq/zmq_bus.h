@@ -76,6 +76,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   Traffic traffic(const Address& to) const override;
   bool is_alive(const Address& to) const override;
   bool crowded(const Peer& to) override;
+  std::string sender_host() const override;
   BusCounters counters() const override { return counters_; }
   ConnectionPool pool() const override;
   Ends ends(const Address& to) const override;
@@ -169,6 +170,7 @@ class ZmqBus final : public Bus, private ZmqLink::Owner {
   // State.
   ListenAt listening_, listening_too_;
   std::unordered_map<std::string, Route> routes_;
+  const Parts* routed_ = nullptr;  // the message that the receiver is handling
   std::unique_ptr<ZapDoor> door_, event_door_;
   BusCounters counters_;
   HostCache hosts_;

@@ -17,7 +17,7 @@ constexpr std::size_t kPrefixesMax = 65536;
 
 // Subscriptions send at most this many bytes of a prefix, and longer prefixes are matched locally. libzmq (seen in
 // 4.3.4) encodes prefixes of 246 to 255 bytes incorrectly, so that the publisher keeps closing the connection without
-// an error. Released publishers also reject prefixes above 4087 bytes.
+// an error.
 constexpr std::size_t kPrefixSent = 245;
 
 // Extra space in a subscription frame for the command name.

@@ -58,7 +58,7 @@ Result<> ZmqDialler::start() {
 
 void ZmqDialler::on_found(const Result<HostNumbers>& numbers) {
   lookup_alive_.reset();
-  if (!numbers) return abandon_attempt({true, numbers.error().message});
+  if (!numbers) return abandon_attempt({true, numbers.error().message, Cause::unknown_host});
   untried_ips_ = *numbers;
   deadline_ = loop_.now() + kDialTime;
   Result<> dialled = next();
@@ -109,7 +109,8 @@ void ZmqDialler::abandon_attempt(LinkLoss why) {
 
 void ZmqDialler::on_timeout() {
   if (lookup_alive_)
-    return abandon_attempt({true, fmt::format("unknown host {}: no name server has answered within 2 s", host_)});
+    return abandon_attempt(
+        {true, fmt::format("unknown host {}: no name server has answered within 2 s", host_), Cause::unknown_host});
   if (reached_ && owner_.handshake_moves()) return set_timer(kDialTime);
   abandon_attempt({true, reached_ ? "no handshake within 2 s" : "no answer within 2 s"});
 }

@@ -22,7 +22,7 @@ constexpr std::size_t kLastMessages = 100000;
 // Between two looks whether the key of an address has become known.
 constexpr Duration kKeyWait = 10ms;
 
-// Nodes of 0.1.0 close a connection whose handshake has taken 1.5 s.
+// From this duration on, the peer may have closed the connection for its `handshake_timeout`.
 constexpr Duration kSlowHandshake = 1400ms;
 
 // The kernel counts silence in steps of a few milliseconds.
@@ -369,7 +369,8 @@ LinkLoss ZmqLink::closed_early() const {
   const Duration took = poller_.loop().now() - reached_at_;
   if (took < kSlowHandshake) return {true, fmt::format("the connection was {}", kClosedEarly), Cause::handshake_closed};
   return {true,
-          fmt::format("{}: the connection was closed after {} ms (handshake_timeout)", kHandshakeSlow, to_ms(took)),
+          fmt::format("the handshake did not finish: the connection was closed after {} ms (handshake_timeout)",
+                      to_ms(took)),
           Cause::handshake_slow};
 }
 

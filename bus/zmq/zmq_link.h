@@ -162,7 +162,7 @@ class ZmqLink final : public ZmqPoller::Source, private ZmqDialler::Owner {
 
 // CURVE encrypts each frame by itself, which costs as much as the rest of a small message. So with keys, a control message
 // without a payload is one frame once both ends know that: size of the envelope u16, envelope, body. A node that dials
-// offers it with an empty third frame, which older nodes take for no payload. Over inproc both ends are the same version,
+// offers it with an empty third frame, which a simple client does not send. Over inproc both ends are gfs,
 // so they always join: each frame is memory that one thread allocates and another one frees.
 enum class Form : std::uint8_t { apart, offers, joined };
 

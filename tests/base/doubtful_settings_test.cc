@@ -8,6 +8,10 @@ namespace {
 
 using testing::HasSubstr;
 
+std::string doubt_in(const Result<>& checked) { return checked ? "" : checked.error().message; }
+std::string doubt_about_path(std::string_view value) { return doubt_in(check_path_setting("data", value)); }
+std::string doubt_about_command(std::string_view value) { return doubt_in(check_command_setting("alert", value)); }
+
 TEST(DoubtfulSettings, APathIsNeitherRemoteNorASwitch) {
   for (const char* value : {"pi2:/backup", "me@pi2:backup", "s3://bucket/x", R"(\\nas\backup)"})
     EXPECT_THAT(doubt_about_path(value), HasSubstr("remote")) << value;

@@ -512,10 +512,10 @@ TEST_F(EndpointTest, RefusedRequestsAreAnsweredAndCounted) {
       {"no role", Code::not_allowed, asking(cluster(1), "master.stat", Role{}), {}},
       {"every role at once", Code::not_allowed, asking(cluster(1), "master.stat", Role(31)), {}},
       {"a body that does not decode", Code::malformed, asking(cluster(1), "master.stat"), Bytes::of("\xc1")},
-      {"another protocol", Code::wrong_version, asking(cluster(1), "master.stat"), {}},
+      {"another protocol", Code::unreachable, asking(cluster(1), "master.stat"), {}},
       {"a deadline that has passed", Code::expired, asking(cluster(1), "master.stat"), {}},
   };
-  refusals[9].envelope.v = 2;
+  refusals[9].envelope.v = kProtocolVersion + 1;
   refusals[10].envelope.deadline_ms = 0;
   auto serving = server();
   RawPeer raw_peer(world_, network_);
@@ -636,7 +636,7 @@ TEST_F(EndpointTest, AReplyThatDoesNotDecodeOrIsOfAnotherProtocolFailsTheCall) {
     Code code;
   };
   for (const Case& each :
-       {Case{1, Bytes::of("\xc1"), Code::malformed}, Case{2, encode(FileInfo{}), Code::wrong_version}}) {
+       {Case{kProtocolVersion, Bytes::of("\xc1"), Code::malformed}, Case{1, encode(FileInfo{}), Code::unreachable}}) {
     RawPeer asked(world_, network_);
     ASSERT_TRUE(asked.bus.listen({.control = "sim://server"}).has_value());
     auto client = node("client");

@@ -3,8 +3,10 @@
 
 #include <gmock/gmock.h>
 
-#include <cstring>
+#include <cerrno>
 
+#include "bus/protocol.h"
+#include "bus/security/token.h"
 #include "client_cli/cli/session/advice.h"
 #include "client_cli/client/cluster/retry_policy.h"
 
@@ -54,6 +56,16 @@ TEST_F(ErrorsForPeople, SilentMastersAreSummedUp) {
                          "  try: check that the masters are running"));
 }
 
+TEST_F(ErrorsForPeople, AnotherVersionIsNotTakenForSilence) {
+  const Error older = bus::peer_has_protocol(2, 1);
+  EXPECT_EQ(shown("ls", failed("stat /", {{second, older}, {first, silent}})),
+            "gfs-cli: ls: the masters do not run this version of gfs, or too few of them do\n"
+            "  why: master pi1 (10.0.0.1:7500): no answer within 900 ms\n"
+            "       master pi2 (10.0.0.2:7500): it runs an older version of gfs (protocol 1, not 2); upgrade gfs on "
+            "that machine\n"
+            "  try: install the same version of gfs on all machines; see docs/operations/upgrade.md");
+}
+
 TEST_F(ErrorsForPeople, AChunkserverIsNotMistakenForAMaster) {
   const Error closed{Code::unreachable, "chunk.write to tcp://10.0.0.2:7510: no route", {}};
   const std::string text = shown("put", failed("write of 5 bytes at 0 of /a", {{"tcp://10.0.0.2:7510 (1f)", closed}}));
@@ -69,7 +81,7 @@ TEST_F(ErrorsForPeople, NoFormRepeatsAToken) {
 }
 
 TEST(Advice, FollowsTheSubjectOfTheError) {
-  const auto local = [](int number) { return std::vector<Reason>{{std::string(kThisMachine), std::strerror(number)}}; };
+  const auto local = [](int number) { return std::vector<Reason>{system_reason(number)}; };
   struct Row {
     std::string_view verb;
     Error error;
@@ -81,7 +93,7 @@ TEST(Advice, FollowsTheSubjectOfTheError) {
            {"key invite", {Code::already_exists, "the name is in use", {}}, "`key ls`"},
            {"snapshot diff", {Code::not_found, "there is no snapshot monday", {}}, "`snapshot ls`"},
            {"ls", {Code::not_found, "stat /no server: /no server does not exist", {}}, "parent directory"},
-           {"join", {Code::malformed, "this token is cut off", {}}, "copy the whole token"},
+           {"join", bus::Token::parse("gfs1.cut").error(), "copy the whole token"},
            {"cat", {Code::io_error, "standard output", local(ENOSPC)}, "this machine's disk (`df -h`)"},
            {"get", {Code::io_error, "a", local(ENAMETOOLONG)}, "choose a name"},
        }) {

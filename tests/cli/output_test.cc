@@ -48,7 +48,7 @@ TEST(ErrorText, ThreeLines) {
 
 TEST(ErrorText, AFullDiskIsNamedWithWhatHelps) {
   const Error refused{
-      Code::not_enough_servers, "a new chunk needs 2 servers", {{"cs1", "no_space: its disks are full"}}};
+      Code::not_enough_servers, "a new chunk needs 2 servers", {{"cs1", "its disks are full", Code::no_space}}};
   for (const Error& error : {refused, Error{Code::no_space, "disk full", {}}}) {
     const std::string text = error_text(error, {"put", "tcp://m", {}});
     EXPECT_NE(text.find("try: disks are full"), std::string::npos) << text;

@@ -3,15 +3,13 @@
 
 #include <gtest/gtest.h>
 
-#include "bus/dial_errors.h"
-
 namespace gfs::client {
 namespace {
 
 class KeyVerdictTest : public testing::Test {
  protected:
   bool refuses(const bus::Address& from) {
-    return verdict.after(from, {Code::not_allowed, std::string(bus::kKeyRevoked), {}}, masters).has_value();
+    return verdict.after(from, {Code::not_allowed, "revoked", {}, Cause::key_revoked}, masters).has_value();
   }
   bool is_off(const bus::Address& from) {
     return verdict.after(from, {Code::unreachable, "connection refused", {}}, masters).has_value();

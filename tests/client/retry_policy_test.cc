@@ -203,8 +203,8 @@ TEST(Attempts, ListEachFailedStepOnceWithServerAndReason) {
   attempts.failed("cs1", refused);
   Error error = attempts.give_up(refused);
   ASSERT_EQ(error.why.size(), 2u);
-  EXPECT_EQ(error.why[0], (Reason{"cs1", "unreachable: connection refused (2 times)"}));
-  EXPECT_EQ(error.why[1], (Reason{"cs2", "corrupt: block 3"}));
+  EXPECT_EQ(error.why[0], (Reason{"cs1", "connection refused", Code::unreachable, Cause::unknown, 2}));
+  EXPECT_EQ(error.why[1], (Reason{"cs2", "block 3", Code::corrupt}));
   EXPECT_EQ(error.message, "write of /a: connection refused (after 3 tries)");
 }
 
@@ -217,8 +217,8 @@ TEST(Attempts, AreBoundedAndKeepTheFirstAndTheLast) {
   }
   Error error = attempts.give_up(last);
   EXPECT_LE(error.why.size(), 32u);
-  EXPECT_EQ(error.why.front().reason, "overloaded: try 0");
-  EXPECT_EQ(error.why.back().reason, "overloaded: try 999");
+  EXPECT_EQ(error.why.front().text(), "overloaded: try 0");
+  EXPECT_EQ(error.why.back().text(), "overloaded: try 999");
 }
 
 TEST(Backoff, P16_ApartGrowsToFiveSecondsWithTimeForARetry) {

@@ -196,6 +196,10 @@ bool NodeBus::crowded(const Peer& to) {
   return choice != nullptr && choice->crowded(peer);
 }
 
+std::string NodeBus::sender_host() const {
+  return (plain_ ? plain_->sender_host() : "") + (keyed_ ? keyed_->sender_host() : "");
+}
+
 Bus::Traffic NodeBus::traffic(const Address& to) const {
   return plain_ || keyed_ ? current_bus(to).traffic(to) : Traffic{};
 }

@@ -42,6 +42,7 @@ class NodeBus final : public Bus {
   bool heard() const override;
   Traffic traffic(const Address& to) const override;
   bool crowded(const Peer& to) override;
+  std::string sender_host() const override;
   BusCounters counters() const override;
   ConnectionPool pool() const override;
   Ends ends(const Address& to) const override;

@@ -38,11 +38,6 @@ KeyFile keep_or_replace(KeyFile key, const std::string& text, const std::string&
   if (id == key.token) return unused(log::Level::info, "it has been used already");
   const KeyStanding standing = check_key(key);
   if (standing == KeyStanding::accepted) {
-    // A key file of 0.1.0 does not name its token.
-    if (key.version == 0 && key.token.nil()) {
-      key.token = id;
-      (void)key.save(path);
-    }
     return unused(log::Level::info, "the key of " + key.name + " is still valid; to replace it, remove its file");
   }
   const bool other_masters = std::ranges::any_of(

@@ -9,7 +9,7 @@
 
 namespace gfs::cli {
 
-// Empty if it cannot be had: shadows and older masters give none.
+// Empty if it cannot be had: shadows give none.
 bus::Diagnose::Reply ask_diagnosis(Session& session, const bus::ClusterStatus::Reply& status);
 
 // For commands that move data. Warns if the servers have too little space for the copies that are now due.

@@ -1,10 +1,10 @@
 #include "client_cli/cli/session/error_text.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "base/secrets.h"
 #include "base/units.h"
-#include "bus/dial_errors.h"
 #include "client_cli/cli/session/advice.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/failed_attempts.h"
@@ -21,8 +21,8 @@ bool may_have_happened(const Error& error, const ErrorContext& context) {
   return error.outcome() == Outcome::may_have_happened && context.request;
 }
 
-bool is_in_message(const FailedAttempt& attempt, const Error& error) {
-  return !attempt.text.empty() && error.message.contains(attempt.text);
+bool is_in_message(const Reason& attempt, const Error& error) {
+  return !attempt.reason.empty() && error.message.contains(attempt.reason);
 }
 
 // ---- for a pipe
@@ -38,11 +38,10 @@ std::string piped_reasons(const Error& error, const ErrorContext& context) {
     return (asked ? safe(context.master) + ": " : "") + name_of(error.code);
   }
   std::vector<std::string> reasons;
-  for (const FailedAttempt& one : attempts_of(error)) {
-    const std::string reason = one.code.empty()            ? one.text
-                               : is_in_message(one, error) ? one.code
-                                                           : one.code + ": " + one.text;
-    reasons.push_back(safe(one.server + ": " + reason + one.times));
+  for (const Reason& one : error.why) {
+    const bool is_said = one.code != Code::ok && is_in_message(one, error);
+    const Reason shown = is_said ? Reason{.reason = name_of(one.code), .times = one.times} : one;
+    reasons.push_back(safe(one.server + ": " + shown.text()));
   }
   return fmt::format("{}", fmt::join(reasons, "; "));
 }
@@ -52,11 +51,12 @@ std::string piped_reasons(const Error& error, const ErrorContext& context) {
 std::string outage_text(const Error& error, const ErrorContext& context) {
   const Outage outage = outage_of(error);
   if (outage == Outage::no_quorum) {
-    const std::string text = error.message.substr(error.message.find(bus::kNoQuorum));
-    return text.substr(0, text.find(" (after "));
+    const auto latest = std::ranges::find(error.why | std::views::reverse, Cause::no_quorum, &Reason::cause);
+    return latest == error.why.rend() ? error.message : latest->reason;
   }
+  if (outage == Outage::other_version) return "the masters do not run this version of gfs, or too few of them do";
   std::vector<std::string> tried;
-  for (const FailedAttempt& one : attempts_of(error)) tried.push_back(context.names->of(one.address()));
+  for (const Reason& one : error.why) tried.push_back(context.names->of(address_of(one)));
   std::ranges::sort(tried);
   tried.erase(std::ranges::unique(tried).begin(), tried.end());
   const auto seconds = std::chrono::round<std::chrono::seconds>(context.waited);
@@ -72,12 +72,12 @@ std::string message_text(const Error& error, const ErrorContext& context) {
   if (const std::size_t at = message.rfind(" (after "); at != std::string::npos) {
     if (const std::size_t end = message.find(" tries)", at); end != std::string::npos) message.erase(at, end + 7 - at);
   }
-  for (const FailedAttempt& one : attempts_of(error)) {
-    const std::size_t at = one.code.empty() ? std::string::npos : message.find(": " + one.text);
+  for (const Reason& one : error.why) {
+    const std::size_t at = one.code == Code::ok ? std::string::npos : message.find(": " + one.reason);
     if (at == std::string::npos) continue;
     std::string operation = message.substr(0, at), reason = plain_reason(message.substr(at + 2));
-    if (!reason.starts_with(one.text) && !one.address().empty())
-      reason = fmt::format("{} {}: {}", one.is_of_master() ? "master" : "server", one.address(), reason);
+    if (!reason.starts_with(one.reason) && !address_of(one).empty())
+      reason = fmt::format("{} {}: {}", is_of_master(one) ? "master" : "server", address_of(one), reason);
     const std::size_t path = operation.find(" /");
     if (path == std::string::npos ||
         reason.contains(operation.substr(path + 1, operation.find(' ', path + 1) - path - 1)))
@@ -94,23 +94,23 @@ std::string message_text(const Error& error, const ErrorContext& context) {
 // The latest reason of each server, unless the first line has it.
 std::vector<std::string> reasons_for_people(const Error& error) {
   const bool outage = outage_of(error) != Outage::none;
-  std::vector<FailedAttempt> latest;
-  for (FailedAttempt& one : attempts_of(error)) {
-    if (one.text == bus::kLeadsGroup || one.server == kThisMachine || (outage && one.code == name_of(Code::expired)))
+  std::vector<Reason> latest;
+  for (const Reason& one : error.why) {
+    if (one.cause == Cause::leads_group || one.server == kThisMachine || (outage && one.code == Code::expired))
       continue;
-    std::erase_if(latest, [&](const FailedAttempt& before) { return before.server == one.server; });
-    latest.push_back(std::move(one));
+    std::erase_if(latest, [&](const Reason& before) { return before.server == one.server; });
+    latest.push_back(one);
   }
-  std::ranges::sort(latest, {}, &FailedAttempt::server);
+  std::ranges::sort(latest, {}, &Reason::server);
   std::vector<std::string> reasons;
-  for (const FailedAttempt& one : latest) {
-    std::string text = plain_reason(one.text);
-    if (outage && one.code == name_of(Code::not_leader)) text = "it is running, but has no leader";
-    if (outage && one.text.contains(bus::kKeyRevoked)) text = "it does not know this key; it may still be catching up";
-    const bool same_refusal = error.message.contains(bus::kKeyRevoked) && one.is_of_master();
-    if (!outage && (is_in_message(one, error) || same_refusal || one.text == name_of(error.code))) continue;
-    const std::string address = one.address();
-    reasons.push_back((address.empty() ? one.server : (one.is_of_master() ? "master " : "server ") + address) + ": " +
+  for (const Reason& one : latest) {
+    std::string text = plain_reason(one.reason);
+    if (outage && one.code == Code::not_leader) text = "it is running, but has no leader";
+    if (outage && one.cause == Cause::key_revoked) text = "it does not know this key; it may still be catching up";
+    const bool same_refusal = error.cause == Cause::key_revoked && is_of_master(one);
+    if (!outage && (is_in_message(one, error) || same_refusal || one.reason == name_of(error.code))) continue;
+    const std::string address = address_of(one);
+    reasons.push_back((address.empty() ? one.server : (is_of_master(one) ? "master " : "server ") + address) + ": " +
                       text);
   }
   return reasons;
@@ -146,7 +146,7 @@ std::string error_text(const Error& error, const ErrorContext& context) {
 Json error_json(const Error& error, const ErrorContext& context) {
   Json why = Json::array();
   for (const Reason& reason : error.why)
-    why.push_back({{"server", reason.server}, {"reason", hide_secrets(reason.reason)}});
+    why.push_back({{"server", reason.server}, {"reason", hide_secrets(reason.text())}});
   bool unknown = may_have_happened(error, context);
   Json details{{"code", name_of(error.code)},
                {"outcome", unknown ? "may_have_happened" : "did_not_happen"},

@@ -94,7 +94,9 @@ Result<std::vector<std::string>> expand(std::string_view pattern, const Expansio
   Search search(pattern, by);
   Result<> done = search.find(pattern.starts_with('/') ? "/" : "", 0);
   if (!done) return fail(std::move(done));
-  if (search.found.empty()) return fail(Code::not_found, "nothing matches the pattern {}", pattern);
+  if (search.found.empty())
+    return with_advice("run `ls` on the directory to check the pattern",
+                       fail(Code::not_found, "nothing matches the pattern {}", pattern));
   std::ranges::sort(search.found);
   search.found.erase(std::unique(search.found.begin(), search.found.end()), search.found.end());
   return std::move(search.found);

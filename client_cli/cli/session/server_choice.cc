@@ -46,7 +46,9 @@ Result<bus::ServerInfo> choose_server(const std::string& named, const std::vecto
     }
     chosen = &server;
   }
-  if (chosen == nullptr) return fail(Code::not_found, "no server {}{}", named.substr(0, 100), known_servers(servers));
+  if (chosen == nullptr)
+    return with_advice("`server ls` lists the servers",
+                       fail(Code::not_found, "no server {}{}", named.substr(0, 100), known_servers(servers)));
   return *chosen;
 }
 

@@ -63,7 +63,7 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
       last.message = fmt::format("the master at {} does not know this key; it may still be catching up", from);
   }
   if (!is_away(last.code) && last.code != Code::expired)
-    tries.no_quorum = error.message.contains(bus::kNoQuorum) ? std::optional(error) : std::nullopt;
+    tries.no_quorum = error.cause == Cause::no_quorum ? std::optional(error) : std::nullopt;
   const Instant now = endpoint_.executor().now();
   Rule rule = rule_of(Trying::master, lacks_space ? Code::not_enough_servers : last.code);
   Duration pause{};

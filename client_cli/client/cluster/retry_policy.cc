@@ -95,14 +95,14 @@ Rule rule_of(Trying what, Code code) {
         return row.master;
     }
   }
-  return kGiveUp;  // a code of a newer version
+  return kGiveUp;  // an unknown code
 }
 
 void Attempts::failed(std::string_view server, const Error& error) {
   ++tries_;
   before_latest_ = std::exchange(latest_, error.code);
   for (const Reason& reason : error.why) note(reason);
-  if (error.why.empty()) note({std::string(server), name_of(error.code) + ": " + error.message});
+  if (error.why.empty()) note(error.as_reason(std::string(server)));
 }
 
 void Attempts::failed_with_effect(std::string_view server, const Error& error) {
@@ -111,14 +111,14 @@ void Attempts::failed_with_effect(std::string_view server, const Error& error) {
 }
 
 void Attempts::note(Reason reason) {
-  for (Step& step : steps_) {
-    if (step.reason == reason) {
-      ++step.times;
+  for (Reason& step : steps_) {
+    if (step.server == reason.server && step.code == reason.code && step.reason == reason.reason) {
+      step.times += reason.times;
       return;
     }
   }
   if (steps_.size() == kStepsMax) steps_.erase(steps_.begin() + 1);
-  steps_.push_back({std::move(reason)});
+  steps_.push_back(std::move(reason));
 }
 
 Error Attempts::give_up(const Error& last) const {
@@ -127,15 +127,12 @@ Error Attempts::give_up(const Error& last) const {
   // On a busy machine the last pause can end after the deadline. The try that was then not made does not hide that
   // nobody answers. After any other failure a longer time may help, which is what `expired` says.
   if (code == Code::expired && before_latest_ == Code::unreachable) code = Code::unreachable;
-  Error error{code, what_ + ": " + last.message, {}};
+  Error error{
+      .code = code, .message = what_ + ": " + last.message, .why = steps_, .cause = last.cause, .advice = last.advice};
   if (tries_ > 1) error.message += fmt::format(" (after {} tries)", tries_);
   if (unknown_ && error.outcome() == Outcome::did_not_happen) {
     error.message += fmt::format("; {} at the end, but an earlier try may have happened", name_of(last.code));
     error.code = *unknown_;
-  }
-  for (const Step& step : steps_) {
-    error.why.push_back(step.reason);
-    if (step.times > 1) error.why.back().reason += fmt::format(" ({} times)", step.times);
   }
   return error;
 }

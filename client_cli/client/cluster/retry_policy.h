@@ -139,16 +139,12 @@ class Attempts {
   Error give_up(const Error& last) const;
 
  private:
-  struct Step {
-    Reason reason;
-    unsigned times = 1;
-  };
   static constexpr std::size_t kStepsMax = 32;  // the first one and the latest ones are kept
 
   void note(Reason reason);
 
   std::string what_;
-  std::vector<Step> steps_;
+  std::vector<Reason> steps_;
   unsigned tries_ = 0;
   std::optional<Code> unknown_;                 // the error of a try that may have happened
   std::optional<Code> latest_, before_latest_;  // of the last two tries

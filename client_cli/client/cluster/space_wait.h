@@ -18,7 +18,7 @@ class SpaceWait {
 
   // Whether a master's error says that chunkservers are full. It has other errors for its own disk and memory.
   static bool names_full_servers(const Error& error) {
-    const auto is_full = [](const Reason& one) { return one.reason.contains("no_space: "); };
+    const auto is_full = [](const Reason& one) { return one.code == Code::no_space; };
     return (error.code == Code::not_enough_servers || error.code == Code::no_space) &&
            std::ranges::any_of(error.why, is_full);
   }

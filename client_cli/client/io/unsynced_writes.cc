@@ -173,8 +173,7 @@ void UnsyncedWrites::clear() {
 
 // The code is that of an earlier attempt if that one may have happened.
 bool is_epoch_refusal(const Error& error) {
-  return std::ranges::any_of(error.why,
-                             [](const Reason& one) { return one.reason.starts_with(name_of(Code::stale_version)); });
+  return std::ranges::any_of(error.why, [](const Reason& one) { return one.code == Code::stale_version; });
 }
 
 Task<std::uint64_t> ask_epoch(Context& context) {

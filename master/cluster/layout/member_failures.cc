@@ -28,25 +28,22 @@ bool has_third_member(const Chunk& chunk) { return chunk.configuration.members.s
 
 bool names(const Reason& reason, ServerId server) { return reason.server.find(server.text()) != std::string::npos; }
 
-// The member reported an error of its own, by the code at the front of its reason: another try is useless.
+// The member reported an error of its own: another try is useless.
 bool is_final(const Reason& reason) {
-  for (Code code : {Code::no_space, Code::read_only, Code::io_error, Code::corrupt}) {
-    if (reason.reason.starts_with(name_of(code))) return true;
-  }
-  return false;
+  const Code code = reason.code;
+  return code == Code::no_space || code == Code::read_only || code == Code::io_error || code == Code::corrupt;
 }
 
 // Such a copy has been retried for seconds, and the next one may queue for so long that this failure is forgotten.
 // If several members have stalled, the fault is more likely that of their source.
 bool is_one_stalled_copy(const Error& error) {
-  return error.why.size() == 1 &&
-         error.why[0].reason.starts_with(fmt::format("{}: {}", name_of(Code::deadline), bus::ReadReplica::kind));
+  return error.why.size() == 1 && error.why[0].cause == Cause::source_stalled;
 }
 
 using Failure = MemberHealth::Failure;
 
 Failure failure_of(const Reason& reason, const Error& error) {
-  if (reason.reason.starts_with(name_of(Code::no_space))) return Failure::no_space;
+  if (reason.code == Code::no_space) return Failure::no_space;
   return is_final(reason) || is_one_stalled_copy(error) ? Failure::final : Failure::passing;
 }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/probe.h"
-#include "bus/dial_errors.h"
 
 namespace gfs::master {
 
@@ -76,16 +75,17 @@ bool FollowerService::redirect_or_forward(const bus::Peer& from, const bus::Enve
     return true;
   }
   Error error{Code::not_leader, "this master does not lead its group", {}};
-  // Older clients do not understand not_leader, but they retry after unavailable.
+  // A simple client does not know not_leader, but retries after unavailable.
   if (client && !header.seeks) error.code = Code::unavailable;
   if (leader.empty() && survey_ != nullptr && !survey_->quorum_loss().empty() && group_.check_complete(kBehindFor)) {
     error.message = survey_->quorum_loss();
+    error.cause = Cause::no_quorum;
   } else if (leader.empty()) {
     error.message += ", and no leader is known yet";
     if (const Result<> complete = group_.check_complete(kBehindFor); !complete)
       error.message += ": " + complete.error().message;
   } else {
-    error.why.push_back({leader, std::string(bus::kLeadsGroup)});
+    error.why.push_back({leader, "leads the group", Code::ok, Cause::leads_group});
   }
   endpoint_->decline(from, header, error);
   return true;

@@ -198,7 +198,7 @@ TEST_F(ChunksTest, AMemberThatKeepsRefusingIsDropped) {
   ServerId bad = secondary(layout).id;
   for (const auto& one : servers) {
     if (one->id == bad) continue;
-    one->configure_why = {{"server " + bad.text() + " at sim://x", "deadline: no answer"}};
+    one->configure_why = {{"server " + bad.text() + " at sim://x", "no answer", Code::deadline}};
     one->configure_answers.assign(500, Code::replica_failed);
   }
   Version failed = layout.version;
@@ -225,7 +225,8 @@ TEST_F(ChunksTest, TwoStalledCopiesAreNotBlamedAtOnce) {
   const bus::ChunkLayout layout = locate(file).value();
   FakeServer& primary = server(layout.primary);
   for (const ServerId copier : {primary.id, secondary(layout).id})
-    primary.configure_why.push_back({"server " + copier.text() + " at sim://x", "deadline: replica.read to sim://y"});
+    primary.configure_why.push_back(
+        {"server " + copier.text() + " at sim://x", "no answer", Code::deadline, Cause::source_stalled});
   primary.configure_answers.assign(1, Code::replica_failed);
   world.clock.run_for(4s);
   const Result<bus::ChunkLayout> next = call_until_ok(bus::LocateForWrite{file, 0, layout.version}, 10s);
@@ -241,7 +242,7 @@ TEST_F(ChunksTest, APrimaryThatCannotResyncIsReplaced) {
   InodeId file = make_file("/f");
   const bus::ChunkLayout layout = locate(file).value();
   FakeServer& bad = server(layout.primary);
-  bad.configure_why = {{"server " + bad.id.text() + " at sim://x", "read_only: the disk takes nothing"}};
+  bad.configure_why = {{"server " + bad.id.text() + " at sim://x", "the disk takes nothing", Code::read_only}};
   bad.configure_answers.assign(500, Code::replica_failed);
   world.clock.run_for(4s);
   const Result<bus::ChunkLayout> next = call_until_ok(bus::LocateForWrite{file, 0, layout.version}, 10s);

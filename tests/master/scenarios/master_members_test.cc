@@ -185,7 +185,8 @@ TEST_F(MembersTest, MembersThatWereFullAreTriedAgainAsSoonAsTheyHaveRoom) {
   const InodeId file = make_file("/f");
   const bus::ChunkLayout layout = locate(file).value();
   auto& primary = server(layout.primary);
-  for (const int i : {0, 1}) primary.configure_why.push_back({secondary(layout, i).id.text(), "no_space: disk full"});
+  for (const int i : {0, 1})
+    primary.configure_why.push_back({secondary(layout, i).id.text(), "disk full", Code::no_space});
   primary.configure_answers = {Code::replica_failed};
   const bus::LocateForWrite again{file, 0, layout.version};
   EXPECT_FALSE(call_until_ok(again, 1ms));

@@ -52,7 +52,7 @@ TEST_F(SpaceTest, HealthTellsBeforeAndWhenDisksAreFull) {
   ASSERT_EQ(refused.error().code, Code::not_enough_servers) << "a client tries again: deleted data may give way";
   EXPECT_THAT(refused.error().message, HasSubstr("2 are full"));
   ASSERT_EQ(refused.error().why.size(), 2u);
-  EXPECT_THAT(refused.error().why[0].reason, HasSubstr("no_space"));
+  EXPECT_EQ(refused.error().why[0].code, Code::no_space);
 }
 
 TEST_F(SpaceTest, CodesDoNotFlickerWhileADiskHoversAtTheLimit) {
