@@ -30,7 +30,9 @@ Task<> Mirror::run() {
     const Code code = ended ? Code::ok : ended.error().code;
     if (options_.once ? !needs_new_run(code) || restarts == kRestartsOfOnce : !ended && !may_pass(code))
       co_return co_await std::move(ended);
-    if (std::exchange(reported, code) != code && !ended) options_.warn(ended.error().message + "; starting again");
+    const bool is_news = !ended && outage_.note_failure(ended.error());
+    if ((std::exchange(reported, code) != code && !ended) || (is_news && ended.error().cause == Cause::other_protocol))
+      options_.warn(ended.error().message + "; starting again");
     co_await executor.sleep_until(ended ? started + options_.every : executor.now() + kRestartPause);
   }
 }
@@ -39,7 +41,8 @@ Task<> Mirror::attempt() {
   Pairing pairing(options_, source_, target_, process_);
   Result<bus::EventPosition> start = co_await pairing.establish(random_).outcome();
   if (!start) {
-    const Error& error = start.error();
+    Error& error = start.error();
+    error.message = outage_text(error, source_);
     // A mistyped command must not leave a cursor and an alert behind.
     const bool is_typo = error.code == Code::invalid_argument || !pairing.has_source();
     if (may_pass(error.code)) options_.started();
@@ -48,9 +51,11 @@ Task<> Mirror::attempt() {
     co_await fail(std::move(start));
   }
   state_ = {};
+  (void)outage_.note_success();
   pairing.load_removals(totals_.turnover);
   options_.started();
   Result<> ended = co_await copy(pairing, *start).outcome();
+  if (!ended) ended.error().message = outage_text(ended.error(), source_);
   if (!ended) co_await pairing.note_failure(ended.error());
   if (options_.every > Duration::zero()) (void)co_await source_.remove_snapshot(snapshot_).outcome();
   co_await std::move(ended);

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "base/random.h"
+#include "client_cli/client/cluster/outage_notice.h"
 #include "client_cli/mirror/options.h"
 #include "client_cli/mirror/pairing.h"
 #include "client_cli/mirror/state/names.h"
@@ -42,6 +43,7 @@ class Mirror {
   Totals totals_;
   Result<> state_ = fail(Code::unavailable, "the source and the target are being checked");
   ProcessMemory process_;
+  client::OutageNotice outage_;
 };
 
 }  // namespace gfs::mirror

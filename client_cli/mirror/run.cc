@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "bus/protocol.h"
+
 namespace gfs::mirror {
 
 namespace {
@@ -90,6 +92,10 @@ Task<> Run::supervise() {
     Result<> done = co_await checkpoint().outcome();
     last = context_.executor.now();
     const bool survivable = !done && context_.continuous() && client::is_temporary(done.error().code);
+    if (done) (void)source_outage_.note_success();
+    // The mirror cannot report to a source that refuses it, so only its own log can say why it waits.
+    if (survivable && source_outage_.note_failure(done.error()) && done.error().cause == Cause::other_protocol)
+      context_.options.warn(outage_text(done.error(), context_.source.filesystem()));
     if (!survivable) co_await std::move(done);
     if (at_end) co_return;
     const bool scan_due = scan_started_
@@ -110,7 +116,7 @@ Task<> Run::checkpoint() {
     co_await fail(Code::io_error, "the target may have lost its last changes: {}", synced.error().message);
   if (synced && !context_.online) context_.backlog.hurry();
   context_.online = synced.has_value();
-  outage_ = synced ? "" : synced.error().message;
+  outage_ = synced ? "" : outage_text(synced.error(), context_.source.filesystem());
 
   Pairing::Status status = status_of(summary);
   status.caught_up = synced && summary.done >= goal_ && summary.held + summary.failing == 0 && status.state != "held";
@@ -119,9 +125,10 @@ Task<> Run::checkpoint() {
   if (std::exchange(warning_, status.warning) != status.warning && !warning_.empty()) context_.options.warn(warning_);
   if (synced) status.done = std::min(summary.done, limit_);
   const std::string before = std::exchange(state_, status.state);
-  if (context_.continuous() && state_ != before) {
-    if (before == "offline") context_.options.warn("the target responds again");
-    if (state_ == "offline" || state_ == "held") context_.options.warn(status.why);
+  if (context_.continuous()) {
+    if (synced && target_outage_.note_success()) context_.options.warn("the target responds again");
+    const bool is_news = synced ? state_ == "held" && before != state_ : target_outage_.note_failure(synced.error());
+    if (is_news) context_.options.warn(status.why);
   }
   const bool caught_up = status.caught_up;
   pairing_.note_removals(context_.totals.turnover);
@@ -201,6 +208,18 @@ void Run::start_scan(bus::EventPosition since) {
   scan_verifies_ = is_older(context_.marker.verified_ms, kVerifyEvery, context_.executor.wall_now());
   context_.backlog.add(Lane::walk,
                        {.since = since, .doubt = scan_verifies_ ? Doubt::routine : Doubt::none, .scan = true});
+}
+
+std::string outage_text(const Error& error, const Filesystem& source) {
+  if (error.cause != Cause::other_protocol) return error.message;
+  const bool is_source = source.master_silent();
+  const std::string_view site = is_source ? "source" : "target", other = is_source ? "target" : "source";
+  if (!bus::peer_is_newer(error))
+    return fmt::format("upgrade the {} site, which runs an older version of gfs than this mirror: {}", site,
+                       error.message);
+  return fmt::format(
+      "the {} site runs a newer version of gfs; upgrade this mirror, and the {} site if it is as old: {}", site, other,
+      error.message);
 }
 
 std::string held_text(const std::string& mirror) {

@@ -4,6 +4,7 @@
 // no longer valid, and the next Run then starts from the cursor and the marker, as it would after a crash.
 #pragma once
 
+#include "client_cli/client/cluster/outage_notice.h"
 #include "client_cli/mirror/event_reader.h"
 #include "client_cli/mirror/pairing.h"
 #include "client_cli/mirror/reconciler.h"
@@ -12,6 +13,8 @@ namespace gfs::mirror {
 
 // Explains why removals are held, and what to do.
 std::string held_text(const std::string& mirror);
+// Returns the error's message. If a site has refused the mirror for its version, the text says what to upgrade.
+std::string outage_text(const Error& error, const Filesystem& source);
 
 class Run {
  public:
@@ -50,6 +53,7 @@ class Run {
   std::uint64_t finished_at_position_ = 0;  // Backlog::finished() when the marker's position was saved
   bus::EventPosition goal_;                 // the mirror has caught up when the work up to this position is done
   Instant goal_time_ = context_.executor.now();
+  client::OutageNotice source_outage_, target_outage_;
   std::string outage_;           // why the target is offline
   std::string state_, warning_;  // as last reported
 };

@@ -10,6 +10,7 @@
 #include "client_cli/cli/session/time_option.h"
 #include "client_cli/cli/transfer/walk.h"
 #include "client_cli/client/cluster/idle_pace.h"
+#include "client_cli/client/cluster/outage_notice.h"
 #include "client_cli/client/cluster/retry_policy.h"
 #include "client_cli/client/subscriber.h"
 #include "client_cli/transfer/paths.h"
@@ -123,12 +124,13 @@ Result<> deliver(Watching& watching, const Events& events, std::uint64_t& count)
 // Repeats `attempt` while the master is away.
 template <typename Attempt>
 auto until_answered(Session& session, const Attempt& attempt) {
-  for (bool away = false;; away = true) {
+  for (client::OutageNotice outage;;) {
     auto result = attempt();
-    if (result && away) session.warn("the master answers again");
+    if (result && outage.note_success()) session.warn("the master answers again");
     if (result || result.error().code == Code::cancelled || !client::master_may_recover(result.error().code))
       return result;
-    if (!away) session.warn("the master does not answer; no event will be missed: " + result.error().message);
+    if (outage.note_failure(result.error()))
+      session.warn("the master does not answer; no event will be missed: " + result.error().message);
   }
 }
 

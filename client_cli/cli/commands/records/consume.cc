@@ -114,12 +114,15 @@ Task<FileInfo> find_queue(Filesystem& filesystem, std::string path) {
 // Whether the options or the path ask for the files of a directory.
 Result<bool> takes_files(Session& session, const std::string& path, const client::GroupSettings& settings) {
   if (settings.needs_directory()) return true;
-  Result<FileInfo> info;
-  do {
-    info = session.run<FileInfo>([&path](Filesystem& filesystem) { return find_queue(filesystem, path); });
-  } while (!info && is_supervised() && awaits_master(info.error()));  // a service may start before its cluster
-  if (!info) return fail(Error(info.error()));
-  return info->type == bus::FileType::directory;
+  for (client::OutageNotice outage;;) {
+    const Result<FileInfo> info =
+        session.run<FileInfo>([&path](Filesystem& filesystem) { return find_queue(filesystem, path); });
+    if (info) return info->type == bus::FileType::directory;
+    // A service may start before its cluster, and any worker during an upgrade.
+    const bool waits = is_supervised() || info.error().cause == Cause::other_protocol || outage.is_refused();
+    if (!waits || !awaits_master(info.error())) return fail(Error(info.error()));
+    if (outage.note_failure(info.error())) session.warn("waiting for the master: " + info.error().message);
+  }
 }
 
 Result<int> run_consume(Session& session, const Arguments& arguments) {

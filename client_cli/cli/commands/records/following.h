@@ -9,6 +9,7 @@
 
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/session.h"
+#include "client_cli/client/cluster/outage_notice.h"
 #include "client_cli/client/follow.h"
 
 namespace gfs::cli {
@@ -44,18 +45,18 @@ class Following {
   // removed, io_error if nobody reads the output any more.
   template <class Print>
   Result<> print_all(Print print) {
-    bool away = false;
+    client::OutageNotice outage;
     while (true) {
       auto ask = [this](Filesystem& filesystem) { return some(*this, filesystem); };
       Result<std::vector<client::Followed>> news = session_.run<std::vector<client::Followed>>(ask);
       if (!news) {
         const Code code = news.error().code;
         if (!begun_ || exit_code(code) != kUnavailable) return fail(std::move(news));
-        if (!std::exchange(away, true))
+        if (outage.note_failure(news.error()))
           session_.warn("waiting for servers; nothing will be missed: " + news.error().message);
         continue;
       }
-      if (std::exchange(away, false)) session_.warn("the servers answer again");
+      if (outage.note_success()) session_.warn("the servers answer again");
       for (const client::Followed& one : *news) {
         warn_of_missed(session_, path_, one.offset, one.missed);
         if (one.what == client::Followed::What::bytes) print(one);

@@ -59,9 +59,9 @@ Result<T> JobWorkers::wait_for_master(std::function<Task<T>(Filesystem&)> call) 
   while (true) {
     Result<T> result = session_.run<T>(call);
     const bool waits = !result && awaits_master(result.error());
-    if (waits && !master_unavailable_.exchange(true))
+    if (waits && outage_.note_failure(result.error()))
       session_.warn("the master does not answer; the records wait: " + result.error().message);
-    if (result && master_unavailable_.exchange(false)) session_.warn("the master answers again");
+    if (result && outage_.note_success()) session_.warn("the master answers again");
     if (!waits) return result;
   }
 }

@@ -4,7 +4,6 @@
 // the dead-letter file and acknowledged.
 #pragma once
 
-#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <cstdio>
@@ -16,6 +15,7 @@
 #include "client_cli/cli/commands/delivery/delivery_target.h"
 #include "client_cli/cli/session/service.h"
 #include "client_cli/cli/session/session.h"
+#include "client_cli/client/cluster/outage_notice.h"
 #include "client_cli/client/job_feed.h"
 
 namespace gfs::cli {
@@ -82,7 +82,7 @@ class JobWorkers {
   std::size_t working_ = 0;    // workers that have not ended
   std::uint64_t claimed_ = 0;  // records that are done or in progress
   std::optional<Error> error_;
-  std::atomic<bool> master_unavailable_ = false;  // the master does not answer
+  client::OutageNotice outage_;
 };
 
 }  // namespace gfs::cli
