@@ -11,6 +11,7 @@ namespace {
 struct LastError {
   Error error{Code::ok, "", {}};
   std::string name;
+  std::vector<std::string> texts;  // of the reasons
   std::vector<gfs_reason> reasons;
   gfs_error shown{0, GFS_DID_NOT_HAPPEN, "ok", "", 0, nullptr};
 };
@@ -27,7 +28,10 @@ int note(Error error) {
   last.error = std::move(error);
   last.name = name_of(last.error.code);
   last.reasons.clear();
-  for (const Reason& one : last.error.why) last.reasons.push_back({one.server.c_str(), one.reason.c_str(), {}});
+  last.texts.clear();
+  for (const Reason& one : last.error.why) last.texts.push_back(one.text());
+  for (std::size_t i = 0; i < last.texts.size(); ++i)
+    last.reasons.push_back({last.error.why[i].server.c_str(), last.texts[i].c_str(), {}});
   const int code = static_cast<int>(last.error.code);
   const bool unknown = last.error.outcome() == Outcome::may_have_happened;
   last.shown = {code,

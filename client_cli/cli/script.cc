@@ -82,8 +82,8 @@ int run_script_file(Session& session, const std::string& path) {
   session.enter_shell(false);
   const UniqueFd descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!descriptor) {
-    const std::string why = std::strerror(errno);
-    return session.report("", {Code::io_error, path + ": " + why, {{std::string(kThisMachine), why}}});
+    const Reason why = system_reason(errno);
+    return session.report("", {Code::io_error, path + ": " + why.reason, {why}});
   }
   return run_lines(session, LocalSource::borrowed(descriptor.get(), path, interrupted), path);
 }

@@ -22,7 +22,7 @@ namespace {
 
 Result<> local_error(const std::string& what, int number) {
   const Code code = number == ENOENT ? Code::not_found : number == EACCES ? Code::not_allowed : Code::io_error;
-  return fail(Error{code, what + ": " + std::strerror(number), {{"this machine", std::strerror(number)}}});
+  return fail(Error{code, what + ": " + std::strerror(number), {system_reason(number)}});
 }
 
 // With `forward_sigterm`, a SIGTERM to gfs-cli is passed on to the program.

@@ -21,8 +21,7 @@ constexpr std::uint32_t kEventsMax = (1 << 20) + (64 << 10);  // bytes in one an
 
 // After an attempt without an answer, the code says only that the creation may have happened.
 bool finds_it_existing(const Error& error) {
-  return error.code == Code::already_exists ||
-         (!error.why.empty() && error.why.back().reason.starts_with(name_of(Code::already_exists)));
+  return error.code == Code::already_exists || (!error.why.empty() && error.why.back().code == Code::already_exists);
 }
 
 // A worker may remove a file between its lookup and its claim.

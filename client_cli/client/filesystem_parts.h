@@ -68,8 +68,7 @@ struct Admin::Parts {
     bus::Peer to = bus::Peer::at(server);
     bus::CallOptions options{deadline - context.executor.now()};
     Result<typename M::Reply> reply = co_await context.endpoint.call(std::move(to), std::move(ask), options).outcome();
-    if (!reply && reply.error().why.empty())
-      reply.error().why.push_back({server, name_of(reply.error().code) + ": " + reply.error().message});
+    if (!reply && reply.error().why.empty()) reply.error().why.push_back(reply.error().as_reason(server));
     co_return std::move(reply);
   }
 

@@ -19,7 +19,7 @@ constexpr std::uint64_t kUnavailableMax = 16;
 constexpr std::size_t kGroupFiles = 512;
 constexpr std::uint64_t kGroupBytes = 1 << 30;
 
-bool is_local(const Error& error) { return !error.why.empty() && error.why.back().server == "this machine"; }
+bool is_local(const Error& error) { return !error.why.empty() && error.why.back().server == kThisMachine; }
 
 struct State {
   Host& host;
@@ -60,7 +60,8 @@ Task<> run_job(State& state, Filesystem& filesystem, std::size_t index) {
   for (Error& error : moved->failures) state.fail(std::move(error));
   if (moved->doubt.empty()) co_return;
   state.done.note_failure(Code::conflict);
-  Error error{Code::conflict, fmt::format("{} {}", job.name, moved->doubt), {{"this machine", "the file changed"}}};
+  Error error{
+      Code::conflict, fmt::format("{} {}", job.name, moved->doubt), {{std::string(kThisMachine), "the file changed"}}};
   state.failures.push_back({std::move(error), fmt::format("{} -f it again when nothing writes to it", state.verb)});
 }
 

@@ -37,8 +37,10 @@ std::string join(std::string_view directory, std::string_view name) {
 Result<> check_length(std::string_view path) {
   constexpr std::size_t kPathMax = 4096, kShown = 60;
   if (path.size() <= kPathMax) return {};
-  return fail(Code::too_large, "skipped {}...{}: its path has {} bytes, and {} {}", path.substr(0, kShown),
-              path.substr(path.size() - kShown), path.size(), kOnlyMounts, kPathMax);
+  return with_advice(
+      "use a mount, or `mv` a directory above it to a shorter path",
+      fail(Code::too_large, "skipped {}...{}: its path has {} bytes, and only a mount can use more than {}",
+           path.substr(0, kShown), path.substr(path.size() - kShown), path.size(), kPathMax));
 }
 
 std::string temporary_beside(std::string_view path) {

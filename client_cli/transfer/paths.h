@@ -16,7 +16,6 @@ std::string join(std::string_view directory, std::string_view name);
 
 // Fails with too_large if the path is too long for a request. A mount can create entries that have such paths.
 Result<> check_length(std::string_view path);
-inline constexpr std::string_view kOnlyMounts = "only a mount can use more than";  // a part of that error's message
 
 // A unique hidden name next to `path`: ".b.gfs-0123456789abcdef".
 std::string temporary_beside(std::string_view path);

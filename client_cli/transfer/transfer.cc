@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client_cli/client/io/lost_data.h"
 #include "client_cli/client/whole/version_watch.h"
 #include "client_cli/transfer/local/local_attributes.h"
 
@@ -59,7 +60,8 @@ struct SalvageReader {
 Result<> check_may_replace(const client::File& source, std::uint64_t copy_size) {
   if (!source.in_doubt() || copy_size <= source.size()) return {};
   if (client::has_lost_end(source))
-    return fail(Code::corrupt, "the last chunk of {} is lost, and the existing copy is longer", source.info().path);
+    return fail(client::lost_data_error(
+        fmt::format("the last chunk of {} is lost, and the existing copy is longer", source.info().path)));
   return fail(Code::unavailable,
               "only the synced part of {} is readable while a server is down, and the existing copy is longer",
               source.info().path);
@@ -161,7 +163,8 @@ Task<Moved> upload_small(Target& target, ProgressSink& progress, std::vector<Ste
     }
     ++moved.files;
     moved.bytes += size;
-    if (!doubt.empty()) moved.failures.push_back({Code::conflict, doubt, {{"this machine", "the file changed"}}});
+    if (!doubt.empty())
+      moved.failures.push_back({Code::conflict, doubt, {{std::string(kThisMachine), "the file changed"}}});
   }
   co_return moved;
 }

@@ -22,6 +22,7 @@ struct BatchedWrites : Cluster {
     bus::WriteBatch::Reply reply;
     reply.texts.resize(ask.writes.size());
     reply.why.resize(ask.writes.size());
+    reply.why_fields.resize(ask.writes.size());
     reply.serials.resize(ask.writes.size());
     reply.lengths.resize(ask.writes.size(), 5);
     for (std::size_t i = 0; i < ask.writes.size(); ++i) {

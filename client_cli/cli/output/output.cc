@@ -24,8 +24,8 @@ std::string paint(Output::Color color, std::string_view text) {
 }
 
 Error output_error(int number) {
-  const std::string why = std::strerror(number);
-  return {Code::io_error, "standard output: " + why, {{std::string(kThisMachine), why}}};
+  const Reason why = system_reason(number);
+  return {Code::io_error, "standard output: " + why.reason, {why}};
 }
 
 constexpr std::size_t kPendingMax = 64 << 10;

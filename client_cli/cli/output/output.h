@@ -16,9 +16,6 @@
 
 namespace gfs::cli {
 
-// In Error::why, instead of a server: a file of this machine could not be read or written.
-inline constexpr std::string_view kThisMachine = "this machine";
-
 using Json = nlohmann::ordered_json;
 
 // File descriptors; tests and programs can pass their own. Not owned.

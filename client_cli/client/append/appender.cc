@@ -163,9 +163,11 @@ Task<> FileAppender::check_still_stored(std::shared_ptr<Flight> flight, bus::App
     if (stored ? *stored && (digest == 0 || **stored == digest) : stored.error().code == Code::not_kept) co_return;
     if (!stored) co_await fail(after_effects(std::move(stored).error(), kAppended));
   }
-  co_await fail(Code::record_expired,
-                "append {} to {}: an overwrite or a truncation has removed it; append it with a new writer id",
-                flight->id.text(), info_.path);
+  co_await with_cause(
+      Cause::record_removed,
+      fail(Code::record_expired,
+           "append {} to {}: an overwrite or a truncation has removed it; append it with a new writer id",
+           flight->id.text(), info_.path));
 }
 
 void FileAppender::land(Flight& flight, Result<Landed> result) {

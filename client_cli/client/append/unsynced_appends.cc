@@ -92,7 +92,7 @@ Result<> UnsyncedAppends::settle(UnsyncedWrites& writes, std::uint64_t losses, R
   if (result || writes.losses() != losses) return {};
   const Error& error = result.error();
   if (master_may_recover(error.code)) return result;
-  if (is_temporary(error.code)) return fail(Error{Code::unavailable, error.message, error.why});
+  if (is_temporary(error.code)) return fail(Error{Code::unavailable, error.message, error.why, error.cause});
   if (error.code != Code::not_found) (void)writes.lose(error.message);
   writes.clear();
   return {};

@@ -13,6 +13,7 @@
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/client/snapshot.h"
 #include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/io/lost_data.h"
 
 namespace gfs::client {
 
@@ -390,7 +391,7 @@ Error ChunkReader::note_lost(ChunkVersion version) {
   constexpr std::size_t kLostMax = 1024;
   if (lost_.size() >= kLostMax) lost_.clear();
   lost_.insert(version);
-  return {Code::corrupt, fmt::format("data is lost: no replica of chunk {} has these bytes", version.handle), {}};
+  return lost_data_error(fmt::format("data is lost: no replica of chunk {} has these bytes", version.handle));
 }
 
 Task<> ChunkReader::check_still_here(ChunkAt at, bus::ChunkLayout layout, Version version, Instant deadline) {

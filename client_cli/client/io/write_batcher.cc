@@ -8,6 +8,7 @@
 #include "base/probe.h"
 #include "base/runtime/task_group.h"
 #include "bus/messages/client/write_batch.h"
+#include "bus/wire_reasons.h"
 #include "client_cli/client/cluster/fragments.h"
 
 namespace gfs::client {
@@ -35,16 +36,16 @@ bus::WriteBatch request_for(const std::vector<WaitingWrite>& writes, std::uint64
 
 Error error_of(const bus::WriteBatch::Reply& reply, std::size_t write) {
   Error error{static_cast<Code>(reply.codes[write]), reply.texts[write], {}};
-  error.cause = Cause::reported;
-  const std::vector<std::string>& why = reply.why[write];
-  for (std::size_t i = 0; i + 1 < why.size(); i += 2) error.why.push_back({why[i], why[i + 1]});
+  error.reported = true;
+  error.why = bus::unpack_reasons(reply.why[write], reply.why_fields[write]);
   return error;
 }
 
 void hand_out(std::vector<WaitingWrite> writes, Result<bus::WriteBatch::Reply> reply) {
   const std::size_t count = writes.size();
-  if (reply && (reply->codes.size() != count || reply->texts.size() != count || reply->why.size() != count ||
-                reply->serials.size() != count || reply->lengths.size() != count)) {
+  if (reply &&
+      (reply->codes.size() != count || reply->texts.size() != count || reply->why.size() != count ||
+       reply->why_fields.size() != count || reply->serials.size() != count || reply->lengths.size() != count)) {
     reply = fail(Code::replica_failed, "the primary's reply does not have a result for each of {} writes", count);
   }
   for (std::size_t i = 0; i < count; ++i) {

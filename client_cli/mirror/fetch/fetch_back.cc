@@ -57,13 +57,19 @@ class KeptDirectory {
     co_return transfer::join(own(), name);
   }
 
-  // Returns the directory whose quota has refused, if kept versions count against that quota, or else "".
-  std::string shared_quota(const Result<>& done) const {
-    for (std::string above = top_; is_used() && is_over_quota(done) && above != "/";) {
+  // After a quota has refused `copy`: returns the directory with that quota, if kept versions count against it, or else
+  // "". The refusal does not name the directory in a field, so the policies above the entry must show it.
+  Task<std::string> shared_quota(Entry copy) {
+    std::string
+        deepest;  // with a quota that has room for the entry, but perhaps not for the kept version's directories
+    for (std::string above = transfer::join(options_.source, copy.name); is_used() && above != "/";) {
       above = transfer::parent_of(above);
-      if ((" " + done.error().message).contains(fmt::format(" {} may hold ", above))) return above;
+      const Room room = co_await room_in(above, copy.is_directory() ? 0 : copy.size);
+      const bool is_shared = is_at_or_below(transfer::parent_of(top_), above);
+      if (room == Room::lacking) co_return is_shared ? above : "";
+      if (room == Room::limited && is_shared && deepest.empty()) deepest = above;
     }
-    return "";
+    co_return deepest;
   }
 
   // Returns false if the key or the root's quota forbids it. For both moves, no version may be on its way meanwhile.
@@ -91,6 +97,24 @@ class KeptDirectory {
     co_await remove_if_empty(false);
     co_await put_back(filesystem_, item, own());
     co_await std::move(done);
+  }
+
+  // What a directory's own quotas leave for one more entry of this size.
+  enum class Room : std::uint8_t { unlimited, limited, lacking };
+  Task<Room> room_in(std::string directory, std::uint64_t size) {
+    const Result<bus::GetPolicy::Reply> policy = co_await filesystem_.policy(std::move(directory)).outcome();
+    if (!policy && policy.error().code == Code::not_found) co_return Room::unlimited;
+    if (!policy && policy.error().code == Code::not_allowed)
+      co_return Room::limited;  // it is above the key's directory
+    if (!policy) co_await fail(policy.error());
+    const auto exceeds = [](std::int64_t quota, std::uint64_t wanted) {
+      return quota >= 0 && wanted > static_cast<std::uint64_t>(quota);
+    };
+    const bus::Policy& own = policy->own;
+    if (own.quota_files < 0 && own.quota_bytes < 0) co_return Room::unlimited;
+    const bool lacks = exceeds(own.quota_files, policy->files + policy->directories + 1) ||
+                       exceeds(own.quota_bytes, policy->bytes + size);
+    co_return lacks ? Room::lacking : Room::limited;
   }
 
   Task<bool> has_trash(std::string directory) {
@@ -159,9 +183,8 @@ class FetchBack {
     Page page;
     do {
       page = co_await from_.list("", page.next);
-      for (const std::string& why : page.unreadable) {
-        if (!why.starts_with(fmt::format("{}/{}:", options_.target, kLostAndFound)))
-          note_failure("cannot fetch " + why);
+      for (const Page::Unreadable& one : page.unreadable) {
+        if (one.name != kLostAndFound) note_failure("cannot fetch " + one.why);
       }
       std::erase_if(page.entries, [](const Entry& one) { return is_reserved(one.name) || one.name == kLostAndFound; });
       co_await fetch_page(std::move(page.entries), false);
@@ -308,11 +331,21 @@ class FetchBack {
     if (!is_over_quota(done) || !kept_.is_used()) co_return co_await std::move(done);
     const Semaphore::Held alone = co_await running_.take(transfer::kInFlight);
     done = co_await fetch(copy, fits, false).outcome();
-    const bool is_below_root = kept_.shared_quota(done).size() > 1;
-    if (is_below_root && co_await kept_.move_to_root()) done = co_await fetch(copy, fits, false).outcome();
+    const auto shared_quota = [&]() -> Task<std::string> {
+      if (!is_over_quota(done)) co_return std::string();
+      co_return co_await kept_.shared_quota(copy);
+    };
+    std::string quota = co_await shared_quota();
+    if (quota.size() > 1 && co_await kept_.move_to_root()) {
+      done = co_await fetch(copy, fits, false).outcome();
+      quota = co_await shared_quota();
+    }
     const std::function<Task<>()> with_trash = [&] { return fetch(copy, fits, true); };
-    if (!kept_.shared_quota(done).empty()) done = co_await with_trash().outcome();
-    if (!kept_.shared_quota(done).empty()) done = co_await kept_.move_to_trash_for(with_trash).outcome();
+    if (!quota.empty()) {
+      done = co_await with_trash().outcome();
+      quota = co_await shared_quota();
+    }
+    if (!quota.empty()) done = co_await kept_.move_to_trash_for(with_trash).outcome();
     co_await std::move(done);
   }
 

@@ -72,7 +72,7 @@ class SortedNames {
 
 class LocalCursor : public TreeCursor {
  public:
-  LocalCursor(std::string top, std::optional<Node> node, std::function<void(const Error&)> unreadable, Stop stop)
+  LocalCursor(std::string top, std::optional<Node> node, UnreadableEntry unreadable, Stop stop)
       : TreeCursor(std::move(top)),
         current_(std::move(node)),
         unreadable_(std::move(unreadable)),
@@ -92,7 +92,7 @@ class LocalCursor : public TreeCursor {
       if (stop_ && stop_()) return fail(Code::cancelled, "interrupted");
       Directory& directory = open_.back();
       const Result<std::string> leaf = directory.names.next();
-      if (!leaf) unreadable_(leaf.error());
+      if (!leaf) unreadable_(directory.name, leaf.error());
       if (!leaf || leaf->empty()) {
         open_.pop_back();
       } else {
@@ -110,13 +110,13 @@ class LocalCursor : public TreeCursor {
 
   void read(std::string name) {
     Result<Node> node = local_node(join(top(), name), false);
-    if (!node) return unreadable_(node.error());
+    if (!node) return unreadable_(name, node.error());
     node->name = std::move(name);
     current_ = std::move(*node);
   }
 
   std::optional<Node> current_;
-  const std::function<void(const Error&)> unreadable_;
+  const UnreadableEntry unreadable_;
   const Stop stop_;
   std::vector<Directory> open_;  // the directories above the current entry
 };
@@ -132,7 +132,7 @@ Error local_error(const std::string& path, int number) {
                     : number == EROFS                      ? Code::read_only
                     : number == ENOSPC || number == EDQUOT ? Code::no_space
                                                            : Code::io_error;
-  return {code, fmt::format("{}: {}", path, std::strerror(number)), {{"this machine", std::strerror(number)}}};
+  return {code, fmt::format("{}: {}", path, std::strerror(number)), {system_reason(number)}};
 }
 
 Result<> from_errno(const std::string& path, int number) {
@@ -140,7 +140,7 @@ Result<> from_errno(const std::string& path, int number) {
 }
 
 Error on_this_machine(Error error) {
-  if (error.why.empty()) error.why.push_back({"this machine", name_of(error.code)});
+  if (error.why.empty()) error.why.push_back({std::string(kThisMachine), name_of(error.code)});
   return error;
 }
 
@@ -172,11 +172,13 @@ Result<Tree> local_tree(const std::string& top, std::function<void(const Error&)
   if (!node) return fail(std::move(node));
   if (node->is_directory() && ::faccessat(AT_FDCWD, top.c_str(), R_OK, AT_EACCESS) != 0)
     return fail(local_error(top, errno));
-  return std::make_unique<LocalCursor>(top, std::move(*node), std::move(unreadable), std::move(stop));
+  auto report = [unreadable = std::move(unreadable)](const std::string& /*name*/, const Error& error) {
+    unreadable(error);
+  };
+  return std::make_unique<LocalCursor>(top, std::move(*node), std::move(report), std::move(stop));
 }
 
-Result<Tree> local_target(const std::string& top, bool follow, Stop stop,
-                          std::function<void(const Error&)> unreadable) {
+Result<Tree> local_target(const std::string& top, bool follow, Stop stop, UnreadableEntry unreadable) {
   Result<Node> node = local_node(top, follow);
   if (!node && node.error().code != Code::not_found) return fail(std::move(node));
   return std::make_unique<LocalCursor>(top, node ? std::optional(std::move(*node)) : std::nullopt,

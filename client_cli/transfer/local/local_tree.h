@@ -17,10 +17,12 @@ Result<Node> local_node(const std::string& path, bool follow);
 // Opens the tree at `top`, which is followed if it is a link. Links below it are not followed. An entry below the top that
 // cannot be read is passed to `unreadable`; an unreadable directory then appears to be empty.
 Result<Tree> local_tree(const std::string& top, std::function<void(const Error&)> unreadable, Stop stop = {});
+// Is called with the name below the top of an entry that cannot be read.
+using UnreadableEntry = std::function<void(const std::string& name, const Error& error)>;
 // Opens the target of a copy. The tree is empty if `top` does not exist, and unreadable entries are left out.
 Result<Tree> local_target(
     const std::string& top, bool follow = true, Stop stop = {},
-    std::function<void(const Error&)> unreadable = [](const Error&) {});
+    UnreadableEntry unreadable = [](const std::string&, const Error&) {});
 
 // Calls `visit` for each name in a directory, in no particular order.
 Result<> for_each_local_name(const std::string& directory, const std::function<void(std::string_view)>& visit);

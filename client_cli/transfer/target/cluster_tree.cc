@@ -8,6 +8,7 @@
 #include "client_cli/client/block_sums.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/inode_xattrs.h"
+#include "client_cli/client/io/lost_data.h"
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/client/special_files.h"
 #include "client_cli/transfer/local/local_attributes.h"
@@ -45,7 +46,8 @@ Entry entry_of(std::string name, const bus::FileInfo& info) {
 
 Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std::string path) {
   Result<std::shared_ptr<client::File>> file = co_await filesystem.open(path, Filesystem::Open::read).outcome();
-  if (file && client::has_lost_end(**file)) co_await fail(Code::corrupt, "the last chunk of {} is lost", path);
+  if (file && client::has_lost_end(**file))
+    co_await fail(client::lost_data_error(fmt::format("the last chunk of {} is lost", path)));
   // The other side may have the bytes that are missing here.
   if (file && (*file)->in_doubt()) co_await fail(Code::unavailable, "a server that may have more of {} is down", path);
   if (file && (*file)->info().path == path) co_return std::make_unique<ClusterFile>(filesystem, std::move(*file));

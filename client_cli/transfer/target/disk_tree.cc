@@ -63,9 +63,10 @@ Result<std::optional<Entry>> DiskTree::find(const std::string& name) const {
 }
 
 Result<DiskTree::Listing> DiskTree::start_listing(const std::string& directory, const std::string& after) const {
-  auto unreadable = std::make_shared<std::vector<std::string>>();
-  const auto note = [unreadable](const Error& error) {
-    if (error.code != Code::not_found && unreadable->size() < kDiskPage) unreadable->push_back(error.message);
+  auto unreadable = std::make_shared<std::vector<Page::Unreadable>>();
+  const auto note = [unreadable, directory](const std::string& name, const Error& error) {
+    if (error.code != Code::not_found && unreadable->size() < kDiskPage)
+      unreadable->push_back({name_in(directory, name), error.message});
   };
   Result<Tree> tree =
       if_ok(path(directory), [&](const std::string& at) { return local_target(at, directory.empty(), stop_, note); });

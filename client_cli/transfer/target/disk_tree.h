@@ -94,7 +94,7 @@ class DiskTree {
   struct Listing {
     std::string directory, after;
     Tree cursor;
-    std::shared_ptr<std::vector<std::string>> unreadable;  // since the last page
+    std::shared_ptr<std::vector<Page::Unreadable>> unreadable;  // since the last page
     std::deque<Entry> ahead = {};
   };
   Result<Listing> start_listing(const std::string& directory, const std::string& after) const;

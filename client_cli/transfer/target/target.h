@@ -34,9 +34,12 @@ struct Entry : Node {
 };
 
 struct Page {
+  struct Unreadable {
+    std::string name, why;
+  };
   std::vector<Entry> entries;
-  std::string next;                          // the page covers the names up to this one; empty: it is the last page
-  std::vector<std::string> unreadable = {};  // why entries of a disk are missing from it
+  std::string next;                         // the page covers the names up to this one; empty: it is the last page
+  std::vector<Unreadable> unreadable = {};  // entries of a disk that are missing from it
 };
 
 // `tree` is a Target or a ClusterTree, and outlives the result.

@@ -193,7 +193,7 @@ std::string advice(const Done& done, const Error& error, const client::AppendOpt
   if (error.code == Code::conflict) {
     return fmt::format("check --first: this client used sequence {} for another record", sequence);
   }
-  if (error.code == Code::record_expired && error.text().contains("a new writer id")) {
+  if (error.code == Code::record_expired && error.cause == Cause::record_removed) {
     if (done.behind == 0 && !done.unknown)
       return fmt::format("continue with a new --client and the input from record {}", next);
     return fmt::format(

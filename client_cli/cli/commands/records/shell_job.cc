@@ -84,8 +84,8 @@ Result<pid_t> spawn_shell(const std::string& command, Streams streams, std::vect
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
   if (failed != 0) {
-    const std::string why = std::strerror(failed);
-    return fail(Error{Code::unavailable, "/bin/sh cannot be started: " + why, {{"this machine", why}}});
+    const Reason why = system_reason(failed);
+    return fail(Error{Code::unavailable, "/bin/sh cannot be started: " + why.reason, {why}});
   }
   return process;
 }

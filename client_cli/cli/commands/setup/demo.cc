@@ -36,7 +36,6 @@ std::string prepare_environment() {
 std::string demo_advice(const Error& error) {
   if (error.code == Code::cancelled) return {};
   if (error.code == Code::in_use) return "stop the other program, or start a demo in a new directory";
-  if (error.message.starts_with("cannot run ")) return "use `scripts/run demo`, which also builds the daemons";
   return "run `gfs-cli demo DIR` with a new or empty directory, which also keeps the daemons' logs";
 }
 

@@ -16,8 +16,8 @@ namespace {
 Result<std::string> local_directory() {
   char path[PATH_MAX];
   if (getcwd(path, sizeof path) != nullptr) return std::string(path);
-  const std::string why = std::strerror(errno);
-  return fail(Error{Code::io_error, "the local directory: " + why, {{std::string(kThisMachine), why}}});
+  const Reason why = system_reason(errno);
+  return fail(Error{Code::io_error, "the local directory: " + why.reason, {why}});
 }
 
 Result<int> run_lpwd(Session& session, const Arguments&) {
@@ -40,7 +40,7 @@ Result<int> run_lcd(Session& session, const Arguments& arguments) {
   if (::chdir(path.c_str()) == 0) return kOk;
   const int number = errno;
   const Code code = number == ENOENT ? Code::not_found : number == ENOTDIR ? Code::not_a_directory : Code::io_error;
-  return fail(Error{code, path + ": " + std::strerror(number), {{"this machine", std::strerror(number)}}});
+  return fail(Error{code, path + ": " + std::strerror(number), {system_reason(number)}});
 }
 
 }  // namespace
