@@ -10,7 +10,6 @@
 
 #include "base/log.h"
 #include "base/runtime/event_loop.h"
-#include "bus/dial_errors.h"
 #include "bus/zmq/zmq_bus.h"
 #include "tests/bus/run_until.h"
 #include "tests/sim/environment/sim_bus.h"
@@ -218,7 +217,6 @@ TEST_P(BusContract, ARefusedDialIsReportedOnceAsNeverConnected) {
     EXPECT_EQ(client.losses.back().first, to);
     EXPECT_TRUE(client.losses.back().second.never_connected);
     EXPECT_EQ(client.losses.back().second.cause, Cause::connection_refused);
-    EXPECT_TRUE(is_refused(Error{Code::unreachable, client.losses.back().second.reason, {}}));
   }
   EXPECT_EQ(client.bus().counters().connections, 0u);
 }

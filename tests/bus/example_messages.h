@@ -170,7 +170,7 @@ void each_example_message(Visit&& visit) {
 
   const std::vector<DiskProgress> progress{{example_id<DiskId>(0xd0), 11, 12, 905, 900, true, true}};
   visit("server.register", RegisterServer{server, session, "tcp://127.0.0.1:7510", "tcp://127.0.0.1:7511", "rack1",
-                                          4000, 1000, 3000, 3, seen, "10.0.0.2", "10.0.0.1", true, progress});
+                                          4000, 1000, 3000, 3, seen, "10.0.0.2", "10.0.0.1", progress});
   visit("server.register.reply", RegisterServer::Reply{cluster,
                                                        60000,
                                                        1000,
@@ -268,7 +268,7 @@ void each_example_message(Visit&& visit) {
   visit("replica.read.reply", ReadReplica::Reply{crcs, 165536, {}});
   visit("replica.committed", Committed{handle, version, serial});
   visit("replica.ask_committed", AskCommitted{handle, version});
-  visit("replica.ask_committed.reply", AskCommitted::Reply{serial, true, 5000});
+  visit("replica.ask_committed.reply", AskCommitted::Reply{serial, 5000});
   visit("server.accuse", AccuseMember{server, session, handle, version, server, 13, true, "no answer in time"});
   visit("server.accuse.reply", AccuseMember::Reply{version});
   visit("server.chunk_sealed", ChunkSealed{server, session, handle, version, 5000});
@@ -840,10 +840,14 @@ void each_example_message(Visit&& visit) {
   visit("master.report_gateway.page",
         ReportGateway{"pi1:7590", "/a", 100, 3, 1, 70000, 5000, "0.7.0", false, "https://pi1:7591/"});
   visit("chunk.write_batch", WriteBatch{handle, version, {{71, 65536, 100000, crcs}}, 70, true});
-  visit(
-      "chunk.write_batch.reply",
-      WriteBatch::Reply{
-          {0, 5}, {"", "text"}, {{}, {"server", "reason"}}, {serial, {}}, {165536, 0}, true, {1500, 3, 1 << 20, 200}});
+  visit("chunk.write_batch.reply", WriteBatch::Reply{{0, 5},
+                                                     {"", "text"},
+                                                     {{}, {"server", "reason"}},
+                                                     {{}, {2}},
+                                                     {serial, {}},
+                                                     {165536, 0},
+                                                     true,
+                                                     {1500, 3, 1 << 20, 200}});
 }
 
 }  // namespace gfs::bus

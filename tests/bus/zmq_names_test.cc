@@ -120,10 +120,10 @@ TEST_F(ZmqNamesTest, OnlyARefusalSaysThatThereIsNoListener) {
   while ((why = ask(client, address)) == "answered" || why.starts_with("the connection was closed")) {
   }
   EXPECT_THAT(why, HasSubstr(kRefused));
-  EXPECT_TRUE(is_refused(Error{Code::unreachable, "hello to board: " + why, {}}));
+  EXPECT_EQ(client.losses.back().second.cause, Cause::connection_refused);
   why = ask(client, "tcp://nosuchhost:7500");
   EXPECT_THAT(why, HasSubstr("unknown host nosuchhost"));
-  EXPECT_FALSE(is_refused(Error{Code::unreachable, "hello to nosuchhost: " + why, {}}));
+  EXPECT_NE(client.losses.back().second.cause, Cause::connection_refused);
 }
 
 TEST_F(ZmqNamesTest, EveryAddressOfAHostIsTried) {

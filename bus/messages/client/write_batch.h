@@ -32,14 +32,15 @@ struct WriteBatch {
   }
   // Each list has one element for each write.
   struct Reply {
-    std::vector<std::uint16_t> codes;           // 0: applied
-    std::vector<std::string> texts;             // of the errors
-    std::vector<std::vector<std::string>> why;  // of the errors, as in the envelope
+    std::vector<std::uint16_t> codes;                    // 0: applied
+    std::vector<std::string> texts;                      // of the errors
+    std::vector<std::vector<std::string>> why;           // of the errors, as in the envelope
+    std::vector<std::vector<std::uint32_t>> why_fields;  // bus/wire_reasons.h
     std::vector<Serial> serials;
     std::vector<std::uint64_t> lengths;
     bool synced = false;  // as in the reply to the last write
     WriteLoad load = {};  // of the write that waited longest for a disk
-    GFS_FIELDS(codes, texts, why, serials, lengths, synced, load);
+    GFS_FIELDS(codes, texts, why, why_fields, serials, lengths, synced, load);
   };
   ChunkHandle handle;
   Version version;
