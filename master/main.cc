@@ -22,7 +22,6 @@
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
 #include "bus/monitoring/monitor.h"
-#include "bus/monitoring/port_handover.h"
 #include "bus/names/resolve_listen.h"
 #include "bus/security/known_masters.h"
 #include "bus/security/machine_token.h"
@@ -76,7 +75,9 @@ std::string_view advice_for(Code code) {
 int complain(std::string_view what, const Error& error) {
   if (error.cause == Cause::needs_recovery)
     return gfs::complain("gfs-master", what, error, "see docs/operations/recovery.md");
-  return gfs::complain("gfs-master", what, error, advice_for(error.code));
+  std::string advice(advice_for(error.code));
+  if (!error.advice.empty()) advice += (advice.empty() ? "" : "; ") + error.advice;
+  return gfs::complain("gfs-master", what, error, advice);
 }
 
 // The key of a shadow. One that can become the master has the key of that one, from a backup: everybody knows it.
@@ -426,12 +427,13 @@ int run(const Options& options, Settings settings) {
   return stop_master(loop, master, options);
 }
 
-void warn_of_doubtful_settings(const Options& options) {
-  warn_of_doubt("data", doubt_about_path(options.data));
-  warn_of_doubt("backup_to", doubt_about_path(options.backup_to));
-  warn_of_doubt("alert", doubt_about_command(options.alert));
+Result<> check_doubtful_settings(const Options& options) {
+  Result<> valid = check_path_setting("data", options.data);
+  if (valid) valid = check_path_setting("backup_to", options.backup_to);
+  if (valid) valid = check_command_setting("alert", options.alert);
   const std::string& trace = options.monitor.trace.to;
-  if (!trace.contains("://")) warn_of_doubt("trace", doubt_about_path(trace));
+  if (valid && !trace.contains("://")) valid = check_path_setting("trace", trace);
+  return valid;
 }
 
 int parse_and_run(int argc, char** argv) {
@@ -527,7 +529,7 @@ int parse_and_run(int argc, char** argv) {
   if (!file.empty()) ready = read_file(file, options, settings);
   if (ready) ready = complete(options);
   if (ready) ready = bus::check_settings(options.monitor);
-  if (ready) warn_of_doubtful_settings(options);
+  if (ready) ready = check_doubtful_settings(options);
   if (ready && !check) wait_for_disk_and_address(options);
   if (ready) ready = bus::resolve_listen(options.listen);
   if (ready) ready = check_follow(options);
@@ -559,7 +561,6 @@ int parse_and_run(int argc, char** argv) {
     return check ? 2 : code;
   }
   if (check) return 0;
-  const bus::PortClaim claim(options.listen);
   return shadow ? run_shadow(options, std::move(*shadow)) : run(options, std::move(settings));
 }
 

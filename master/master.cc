@@ -8,9 +8,7 @@
 #include "bus/host_address.h"
 #include "bus/monitoring/status_json.h"
 #include "master/cluster/masters/follower_service.h"
-#include "master/health/web/history_copier.h"
 #include "master/leadership.h"
-#include "master/log/consensus/machine_name.h"
 #include "master/log/failed_start.h"
 #include "master/replica.h"
 #include "master/replica_metrics.h"
@@ -22,18 +20,6 @@ namespace {
 constexpr Duration kHandOver = 300ms;  // at a clean stop
 constexpr Duration kReopen = 2s;
 constexpr Duration kAskLeader = 2s;
-
-void explain_no_leader(const Replica& replica, AlertMessage& message) {
-  std::string own = message.master;
-  std::vector<std::string> others;
-  for (const bus::MasterInfo& one : replica.state.masters())
-    (one.id == replica.group->raft().self() ? own : others.emplace_back()) = machine_name(replica.state, one);
-  std::ranges::sort(others);
-  message.summary =
-      fmt::format("the master on {0} has no leader; the cluster is stopped, unless only {0} is cut off", own);
-  if (!others.empty()) message.advice = fmt::format("Check the power and the network of {}.", list_of_names(others));
-  message.page = page_url(replica);
-}
 
 }  // namespace
 
@@ -60,7 +46,7 @@ struct Master::Parts {
   template <class Request>
   Task<typename Request::Reply> ask_leader(Request ask);
   bool knows_leader() const {
-    return leadership || (replica && replica->group && replica->group->raft().leader().value != 0);
+    return leadership || (replica && replica->log.group && replica->log.group->raft().leader().value != 0);
   }
 
   // The environment.
@@ -107,23 +93,19 @@ bus::Address Master::Parts::known_address() const {
 Task<> Master::Parts::open() {
   RaftDriver::Callbacks callbacks;
   callbacks.lead = [this](bool leads) { lead(leads); };
-  callbacks.applied = [this] {
-    const std::vector<bus::Event> events = replica->events.follow();
-    if (replica->continuous_backup) replica->continuous_backup->note(events);
-    if (settings.history) replica->history.events().note(events, replica->state);
-  };
+  callbacks.applied = [this] { (void)replica->note_applied(); };
   callbacks.reopen = [this] {
     if (!stopping && !std::exchange(reopening, true)) group.spawn(reopen());
   };
   callbacks.fatal = [this](Error error) { die(std::move(error)); };
   for (bool mended = false;;) {
-    replica = std::make_unique<Replica>(Replica::Environment{executor, random, bus, disk}, settings, callbacks);
-    Result<> opened =
-        co_await replica->open([this] { return listen(); }, [this](const std::string& host) { return address(host); })
-            .outcome();
+    replica = std::make_unique<Replica>(LogPart::Environment{executor, random, bus, disk}, settings);
+    Task<> opening = replica->open([this] { return listen(); },
+                                   [this](const std::string& host) { return address(host); }, callbacks);
+    Result<> opened = co_await std::move(opening).outcome();
     if (opened) co_return;
     if (mended) co_await std::move(opened);
-    mended = co_await handle_failed_start(replica.get(), std::move(opened).error());
+    mended = co_await handle_failed_start(&replica->log, std::move(opened).error());
     co_await executor.sleep(Duration::zero());  // the replica's endpoint may have resumed this task
     replica.reset();
   }
@@ -131,28 +113,27 @@ Task<> Master::Parts::open() {
 
 Task<> Master::Parts::start() {
   co_await open();
-  if (replica->alone()) {
+  if (replica->log.alone()) {
     leadership = std::make_unique<Leadership>(*replica, gossip_bus, [this](Error error) { die(std::move(error)); });
-    replica->endpoint.set_cluster(replica->identity.cluster);
-    if (settings.keys != nullptr) replica->keys.refresh();  // without their keys no server can be asked
+    replica->cluster.prepare_calls(replica->log.identity.cluster);
     if (listening.control.empty()) co_await leadership->check();
   }
   co_await listen();
   replica->start(known_address(), listening.control);
   if (leadership) leadership->start({listening.control, gossiping});
   if (settings.send_alert) {
-    const auto look = [this, cluster = replica->identity.cluster] {
+    const auto look = [this, cluster = replica->log.identity.cluster] {
       AlertMessage message{
           {std::string(kNoLeaderAlert), !knows_leader() && !reopening}, cluster, address({}), executor.wall_now()};
-      if (message.alert.firing && replica && replica->group) explain_no_leader(*replica, message);
+      if (message.alert.firing && replica && replica->log.group) replica->health.explain_no_leader(message);
       return message;
     };
     group.spawn(watch_for_leader(executor, alert_settings(settings), look));
   }
   log::info("ready", {{"listen", listening.control},
-                      {"cluster", replica->identity.cluster},
-                      {"epoch", replica->identity.epoch},
-                      {"index", replica->log.last_index()},
+                      {"cluster", replica->log.identity.cluster},
+                      {"epoch", replica->log.identity.epoch},
+                      {"index", replica->log.store.last_index()},
                       {"files", replica->state.names().files()},
                       {"chunks", replica->state.chunks().size()}});
 }
@@ -161,7 +142,7 @@ void Master::Parts::lead(bool leads) {
   if (stopping && leads) return;
   leadership.reset();
   if (!leads) return;
-  if (settings.on_lead) settings.on_lead(replica->group->raft().term());
+  if (settings.on_lead) settings.on_lead(replica->log.group->raft().term());
   leadership = std::make_unique<Leadership>(*replica, gossip_bus, [this](Error error) { die(std::move(error)); });
   leadership->start({listening.control, gossiping});
 }
@@ -169,7 +150,7 @@ void Master::Parts::lead(bool leads) {
 // A checkpoint of another master has come, and takes the place of this one's log.
 Task<> Master::Parts::reopen() {
   leadership.reset();
-  settings.new_admin = !replica->keys.new_admin().nil();
+  settings.new_admin = !replica->cluster.keys.new_admin().nil();
   co_await replica->stop();
   replica.reset();
   // These are for one start only.
@@ -184,7 +165,7 @@ Task<> Master::Parts::reopen() {
   }
   replica->start(known_address(), listening.control);
   reopening = false;
-  log::info("reopened", {{"index", replica->log.last_index()}});
+  log::info("reopened", {{"index", replica->log.store.last_index()}});
 }
 
 Task<> Master::Parts::stop() {
@@ -195,11 +176,11 @@ Task<> Master::Parts::stop() {
     replica.reset();
     co_return;
   }
-  if (leadership && !replica->alone() && replica->group->followers().best_heir().value != 0) {
-    (void)replica->group->hand_over(replica->group->followers().best_heir());
+  if (leadership && !replica->log.alone() && replica->log.group->followers().best_heir().value != 0) {
+    (void)replica->log.group->hand_over(replica->log.group->followers().best_heir());
     // The heir may need this one's vote.
-    const auto handed = [this] { return !leadership && replica->group->raft().leader().value != 0; };
-    for (const Instant end = executor.now() + kHandOver + 2 * replica->group->round();
+    const auto handed = [this] { return !leadership && replica->log.group->raft().leader().value != 0; };
+    for (const Instant end = executor.now() + kHandOver + 2 * replica->log.group->round();
          !handed() && executor.now() < end;)
       co_await executor.sleep(1ms);
   }
@@ -208,20 +189,20 @@ Task<> Master::Parts::stop() {
   if (leadership) co_await leadership->leave_gossip();
   co_await executor.sleep(Duration::zero());  // lets the last answers leave
   group.cancel();
-  const bool alone = replica->alone();
+  const bool alone = replica->log.alone();
   leadership.reset();
   co_await replica->stop();
   // Only a hint for the next start, which can then check the end of the log, too.
   Result<> marked;
-  if (closed && alone) marked = co_await replica->log.mark().outcome();
-  if (closed && alone && marked) marked = co_await replica->log.remove_padding().outcome();
+  if (closed && alone) marked = co_await replica->log.store.mark().outcome();
+  if (closed && alone && marked) marked = co_await replica->log.store.remove_padding().outcome();
   if (!marked) log::warn("log_not_marked", {{"why", marked.error().text()}});
-  replica->lock.reset();
+  replica->log.lock.reset();
   co_await std::move(closed);
 }
 
 void Master::Parts::die(Error error) {
-  if (replica) replica->endpoint.stop();
+  if (replica) replica->log.endpoint.stop();
   if (settings.fatal) {
     executor.post([report = settings.fatal, error = std::move(error)] { report(error); });
     return;
@@ -234,12 +215,12 @@ Master::Master(Executor& executor, Random& random, bus::Bus& bus, Disk& disk, Se
     : parts_(std::make_unique<Parts>(executor, random, bus, disk, std::move(settings), gossip)) {}
 
 Master::~Master() {
-  if (parts_->replica) parts_->replica->endpoint.stop();
+  if (parts_->replica) parts_->replica->log.endpoint.stop();
 }
 
 Task<> Master::observe(Sheet& sheet) {
   Parts& parts = *parts_;
-  if (!parts.replica || !parts.replica->group) co_return;  // it takes over another master's checkpoint
+  if (!parts.replica || !parts.replica->log.group) co_return;  // it takes over another master's checkpoint
   add_replica(sheet, *parts.replica);
   sheet.gauge("gfs_master_is_leader", "1 if this master leads.", leads());
   sheet.gauge("gfs_master_has_leader", "1 if it knows who leads.", parts.knows_leader());
@@ -251,11 +232,11 @@ Task<std::string> Master::status() {
   nlohmann::ordered_json json{{"v", 1}};
   if (parts.leadership) {
     json.update(bus::json_of(co_await parts.leadership->status()));
-  } else if (parts.replica && parts.replica->group) {
+  } else if (parts.replica && parts.replica->log.group) {
     bus::Hello::Reply group;
-    describe_group(parts.replica->state, *parts.replica->group, group);
+    describe_group(parts.replica->state, *parts.replica->log.group, group);
     json["role"] = "follower";
-    json["cluster"] = parts.replica->identity.cluster.text();
+    json["cluster"] = parts.replica->log.identity.cluster.text();
     json["leader"] = group.masters.empty() || group.term == 0 ? "" : group.masters.front();
   }
   co_return bus::json_line(json);
@@ -264,17 +245,18 @@ Task<std::string> Master::status() {
 template <class Request>
 Task<typename Request::Reply> Master::Parts::ask_leader(Request ask) {
   if (!knows_leader()) {
-    const std::string loss = replica && replica->survey ? replica->survey->quorum_loss() : std::string();
+    const std::string loss = replica && replica->log.survey ? replica->log.survey->quorum_loss() : std::string();
     co_await fail(Code::unavailable,
                   "this master knows no leader: too few masters are running, or it is cut off from the others{}",
                   loss.empty() ? "" : " (" + escape_for_terminal(loss) + ")");
   }
   Task<typename Request::Reply> answer =
-      leadership ? leadership->for_page(ask)
-                 : replica->endpoint.call(bus::Peer::at(replica->group->leader()), ask, {.deadline = kAskLeader});
+      leadership
+          ? leadership->for_page(ask)
+          : replica->log.endpoint.call(bus::Peer::at(replica->log.group->leader()), ask, {.deadline = kAskLeader});
   Result<typename Request::Reply> reply = co_await std::move(answer).outcome();
-  if (!reply && reply.error().code == Code::unknown_kind)
-    co_await fail(Code::unavailable, "the leader runs an older version, which cannot show this");
+  if (!reply && reply.error().cause == Cause::other_protocol)
+    co_await fail(Code::unavailable, "{}", reply.error().message);
   if (!reply) co_await fail(Code::unavailable, "the leader does not answer this master");
   co_return std::move(*reply);
 }
@@ -288,22 +270,22 @@ Task<bus::ViewPage::Reply> Master::view_page(bus::ViewPage ask) { return parts_-
 
 Result<> Master::ready() const {
   const Replica* replica = parts_->replica.get();
-  if (replica != nullptr && replica->survey && replica->survey->removed())
+  if (replica != nullptr && replica->log.survey && replica->log.survey->removed())
     return fail(Code::refused, "this master was removed from its group");
   if (!parts_->knows_leader()) return fail(Code::unavailable, "no master leads, as far as this one knows");
-  if (!replica->group->current()) {
+  if (!replica->log.group->current()) {
     return fail(
         Code::unavailable, "{}",
         leads() ? "no majority of the masters answers this leader" : "this master does not keep up with the leader");
   }
-  return parts_->leadership ? parts_->leadership->check_serving() : replica->group->check_complete(kAskLeader);
+  return parts_->leadership ? parts_->leadership->check_serving() : replica->log.group->check_complete(kAskLeader);
 }
 
 Task<> Master::start() { return parts_->start(); }
 Task<> Master::stop() { return parts_->stop(); }
 bus::ListenAt Master::listening() const { return parts_->listening; }
 bool Master::is_new_admin_pending() const {
-  return parts_->replica ? !parts_->replica->keys.new_admin().nil() : parts_->settings.new_admin;
+  return parts_->replica ? !parts_->replica->cluster.keys.new_admin().nil() : parts_->settings.new_admin;
 }
 bool Master::leads() const { return parts_->leadership != nullptr; }
 

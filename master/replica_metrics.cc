@@ -9,8 +9,8 @@ namespace gfs::master {
 namespace {
 
 void add_log(Sheet& sheet, const Replica& replica) {
-  const std::uint64_t last = replica.log.last_index(), applied = replica.state.index();
-  sheet.gauge("gfs_master_term", "Of the leader that it knows.", replica.group->raft().term());
+  const std::uint64_t last = replica.log.store.last_index(), applied = replica.state.index();
+  sheet.gauge("gfs_master_term", "Of the leader that it knows.", replica.log.group->raft().term());
   sheet.counter("gfs_master_leader_changes_total", "Leaders that it has seen after its first.", counted.leader_changes);
   sheet.gauge("gfs_master_commit_index", "The last log entry that is applied.", applied);
   sheet.gauge("gfs_master_apply_lag_entries", "Entries in its log that are not applied.",
@@ -19,15 +19,16 @@ void add_log(Sheet& sheet, const Replica& replica) {
   const Duration syncs = 3 * counted.log_syncs.quantile(0.99).value_or(Duration::zero());
   sheet.gauge("gfs_master_failover_budget_seconds",
               "The longest election timeout and three slow syncs; 0: it is alone.",
-              replica.alone() ? Duration::zero() : raft::Settings().election_max + syncs);
+              replica.log.alone() ? Duration::zero() : raft::Settings().election_max + syncs);
   sheet.latencies("gfs_oplog_fsync_duration_seconds", "To write and sync a batch of the log.", counted.log_syncs);
   sheet.mean("gfs_oplog_batch_entries", "Entries that shared a sync.", counted.log_entries, counted.log_syncs.count());
-  sheet.gauge("gfs_oplog_bytes", "Since the last checkpoint: a start reads them.", replica.checkpointer.bytes_since());
+  sheet.gauge("gfs_oplog_bytes", "Since the last checkpoint: a start reads them.",
+              replica.log.checkpointer.bytes_since());
   sheet.latencies("gfs_checkpoint_duration_seconds", "To write a checkpoint.", counted.checkpoints);
   sheet.gauge("gfs_checkpoint_last_success_timestamp_seconds", "0: this process has written none.",
               counted.checkpoint_written / 1000);
   sheet.counter("gfs_checkpoint_failures_total", "Checkpoints that could not be written.",
-                replica.checkpointer.failures());
+                replica.log.checkpointer.failures());
 }
 
 void add_ops(Sheet& sheet) {
@@ -59,17 +60,17 @@ void add_memory(Sheet& sheet, const Replica& replica) {
   sheet.gauges("gfs_master_memory_bytes", "Estimated from the number of entries.", "kind",
                {{"namespace", (names.files() + names.directories() + names.trashed().files) * kPerName},
                 {"chunks", replica.state.chunks().size() * kPerChunk},
-                {"locations", replica.servers.holdings() * (sizeof(ChunkHandle) + sizeof(Held))},
+                {"locations", replica.cluster.servers.holdings() * (sizeof(ChunkHandle) + sizeof(Held))},
                 {"dedup", replica.state.sessions().records() * (sizeof(ClientSessions::Record) + kPerMapEntry)},
-                {"other", replica.events.memory()}});
+                {"other", replica.log.events.memory()}});
 }
 
 void add_events(Sheet& sheet, const Replica& replica) {
-  const std::uint64_t last = replica.events.last().index;
+  const std::uint64_t last = replica.log.events.last().index;
   sheet.gauge("gfs_event_last_sequence", "The log index up to which there are events.", last, {{"stream", "log"}});
   std::size_t shown = 0, lapsed = 0;
   for (const auto& [name, cursor] : replica.state.cursors().all()) {
-    if (cursor.at < replica.events.oldest()) ++lapsed;
+    if (cursor.at < replica.log.events.oldest()) ++lapsed;
     if (++shown > kCursorsWithSeries) continue;
     sheet.gauge("gfs_event_cursor_lag", "Log entries after the cursor.", last - std::min(last, cursor.at.index),
                 {{"cursor", name}});
@@ -84,7 +85,7 @@ void add_events(Sheet& sheet, const Replica& replica) {
 }  // namespace
 
 void add_replica(Sheet& sheet, Replica& replica) {
-  bus::add_endpoint(sheet, replica.endpoint);
+  bus::add_endpoint(sheet, replica.log.endpoint);
   add_log(sheet, replica);
   add_ops(sheet);
   add_memory(sheet, replica);

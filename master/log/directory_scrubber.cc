@@ -3,8 +3,7 @@
 #include "base/disk/scrub_interval.h"
 #include "base/disk/small_file.h"
 #include "base/log.h"
-#include "bus/monitoring/directory_fault.h"
-#include "master/replica.h"
+#include "master/log/log_part.h"
 
 namespace gfs::master {
 
@@ -22,22 +21,20 @@ void log_failed_repair(const Result<>& done) {
 
 }  // namespace
 
-DirectoryScrubber::DirectoryScrubber(Replica& replica)
-    : replica_(replica), due_(now() + kScrubIntervalMin), had_history_(now()) {
-  replica.events.has_peers = [&replica] { return !replica.alone(); };
-  replica.checkpoints.on_damage = replica.entries->on_damage = [this] { due_ = now(); };
+DirectoryScrubber::DirectoryScrubber(LogPart& log) : log_(log), due_(now() + kScrubIntervalMin), had_history_(now()) {
+  log.events.has_peers = [&log] { return !log.alone(); };
+  log.checkpoints.on_damage = log.entries->on_damage = [this] { due_ = now(); };
 }
 
-Instant DirectoryScrubber::now() const { return replica_.environment.executor.now(); }
+Instant DirectoryScrubber::now() const { return log_.executor.now(); }
 
 Task<> DirectoryScrubber::run() {
   for (Instant small_due = due_;;) {
-    co_await replica_.environment.executor.sleep(1s);
+    co_await log_.executor.sleep(1s);
     co_await restore_history();
     const bool small_is_due = now() >= small_due, scrub_is_due = now() >= std::max(due_, not_before_);
     // A repair must not write into an empty mount point.
-    if ((small_is_due || scrub_is_due) &&
-        !(co_await kIdentityFile.exists(replica_.environment.disk).outcome()).value_or(true)) {
+    if ((small_is_due || scrub_is_due) && !(co_await kIdentityFile.exists(log_.disk).outcome()).value_or(true)) {
       unrepaired_ = "both copies of `identity` are missing, so the disk may be unmounted";
     } else if (small_is_due) {
       small_due = now() + kScrubIntervalMin;
@@ -54,15 +51,15 @@ Task<> DirectoryScrubber::repair_small_files() {
     log_failed_repair(done);
     if (!done && done.error().code == Code::io_error) unrepaired_ = done.error().message;
   };
-  unrepaired_ = co_await kIdentityFile.repair(replica_.environment.disk);
-  note(co_await replica_.votes.repair().outcome());
-  note(co_await replica_.log_end.repair().outcome());
-  note(co_await replica_.reload_hints().outcome());
-  note(co_await replica_.reserve.open().outcome());
+  unrepaired_ = co_await kIdentityFile.repair(log_.disk);
+  note(co_await log_.votes.repair().outcome());
+  note(co_await log_.log_end.repair().outcome());
+  note(co_await log_.reload_hints().outcome());
+  note(co_await log_.reserve.open().outcome());
 }
 
 Task<> DirectoryScrubber::restore_history() {
-  EventLog& events = replica_.events;
+  EventLog& events = log_.events;
   if (events.awaits_history()) {
     const Result<> asked = co_await refetch_events_before(events.oldest(), kLacksEvents).outcome();
     if (!asked && now() < had_history_ + kHistoryWait) co_return;
@@ -79,7 +76,7 @@ Task<> DirectoryScrubber::scrub() {
   due_ = now() + scrub_interval(verified.value_or(0) + events.value_or(0));
   if (damage_.empty()) {
     failures_ = 0;
-    co_return co_await forget_mendings(replica_.environment.disk);
+    co_return co_await forget_mendings(log_.disk);
   }
   log::error("file_damaged", {{"why", damage_}, {"then", "it is replaced"}});
   due_ = not_before_ = now() + kFirstBackoff * (1 << std::min(failures_++, kBackoffDoublingsMax));
@@ -91,35 +88,35 @@ Task<> DirectoryScrubber::scrub() {
 // A checkpoint may remove any of these files meanwhile.
 Task<std::uint64_t> DirectoryScrubber::verify_log_and_checkpoints() {
   std::uint64_t bytes = 0;
-  std::vector<std::uint64_t> indices = replica_.checkpointer.others();
-  indices.push_back(replica_.checkpointer.last().index);
+  std::vector<std::uint64_t> indices = log_.checkpointer.others();
+  indices.push_back(log_.checkpointer.last().index);
   std::erase(indices, 0);
   for (const std::uint64_t index : indices) {
-    Result<std::uint64_t> size = co_await replica_.checkpoints.check(index).outcome();
-    if (!size && size.error().code == Code::not_found && index != replica_.checkpointer.last().index) continue;
+    Result<std::uint64_t> size = co_await log_.checkpoints.check(index).outcome();
+    if (!size && size.error().code == Code::not_found && index != log_.checkpointer.last().index) continue;
     bytes += co_await std::move(size);
   }
-  const LogStore& log = replica_.log;
-  const std::uint64_t end = replica_.recent.last();  // later entries may still be cut off
+  const LogStore& log = log_.store;
+  const std::uint64_t end = log_.recent.last();  // later entries may still be cut off
   for (LogStore::Segment at = log.segment_after(0); at.first != 0 && at.first <= end;
        at = log.segment_after(at.first)) {
     at.last = std::min(at.last, end);
     Result<std::uint64_t> size = co_await verify_segment(at).outcome();
-    if (!size) co_await replica_.checkpointer.idle();
+    if (!size) co_await log_.checkpointer.idle();
     if (at.first >= log.first_index()) bytes += co_await std::move(size);
   }
   co_return bytes;
 }
 
 Task<std::uint64_t> DirectoryScrubber::verify_segment(LogStore::Segment segment) {
-  SegmentCursor cursor = co_await SegmentCursor::open(replica_.environment.disk, segment, replica_.log.cluster(), true);
-  co_await cursor.skip_to(segment.last + 1, replica_.environment.executor);
+  SegmentCursor cursor = co_await SegmentCursor::open(log_.disk, segment, log_.store.cluster(), true);
+  co_await cursor.skip_to(segment.last + 1, log_.executor);
   co_return cursor.offset();
 }
 
 Task<std::uint64_t> DirectoryScrubber::scrub_events() {
-  if (replica_.alone() || !replica_.group->current()) co_return 0;
-  EventLog& events = replica_.events;
+  if (log_.alone() || !log_.group->current()) co_return 0;
+  EventLog& events = log_.events;
   const Result<std::uint64_t> verified = co_await events.verify().outcome();
   if (verified && (!events.may_lack_history() || events.oldest() == longest_history_)) co_return *verified;
   co_await (verified ? refetch_events_before(events.oldest(), kLacksEvents)
@@ -128,35 +125,34 @@ Task<std::uint64_t> DirectoryScrubber::scrub_events() {
 }
 
 Task<> DirectoryScrubber::refetch_events_before(bus::EventPosition before, std::string why) {
-  if (co_await refetch_events(replica_.endpoint, replica_.other_masters(), replica_.events, before)) {
+  if (co_await refetch_events(log_.endpoint, log_.other_masters(), log_.events, before)) {
     damage_ = std::move(why);
     due_ = now();
   } else {
-    longest_history_ = replica_.events.oldest();
+    longest_history_ = log_.events.oldest();
   }
 }
 
 Task<> DirectoryScrubber::replace_log_and_checkpoints() {
-  replica_.log.end_segment();
+  log_.store.end_segment();
   const auto wait_until = [this](std::function<bool()> done) -> Task<> {
-    for (const Instant end = now() + kEntryWait; !done(); co_await replica_.environment.executor.sleep(500ms)) {
+    for (const Instant end = now() + kEntryWait; !done(); co_await log_.executor.sleep(500ms)) {
       if (now() > end) co_await fail(Code::unavailable, "the log does not advance");
       co_await report(true);
     }
   };
-  co_await wait_until([this] { return !replica_.log.is_ending_segment(); });
-  std::uint64_t needed = replica_.log.last_index();
+  co_await wait_until([this] { return !log_.store.is_ending_segment(); });
+  std::uint64_t needed = log_.store.last_index();
   for (int round = 0; round < 2; ++round) {
-    co_await wait_until([this, needed] { return replica_.state.index() >= needed; });
-    needed = (co_await replica_.checkpointer.now()).index + 1;
+    co_await wait_until([this, needed] { return log_.state.index() >= needed; });
+    needed = (co_await log_.checkpointer.now()).index + 1;
   }
 }
 
 Task<> DirectoryScrubber::report(bool needs_entries) {
-  const bus::ReportDirectoryFault fault{hex(replica_.group->raft().self()), damage_.empty() ? unrepaired_ : damage_,
-                                        true, needs_entries};
-  (void)co_await replica_.faults.report(fault, {});
-  co_await bus::report_directory_fault(replica_.endpoint, replica_.other_masters(), fault);
+  const bus::ReportDirectoryFault fault{hex(log_.group->raft().self()), damage_.empty() ? unrepaired_ : damage_, true,
+                                        needs_entries};
+  co_await log_.report_fault(fault);
 }
 
 }  // namespace gfs::master

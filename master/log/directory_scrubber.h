@@ -4,7 +4,7 @@
 // segment or checkpoint is replaced by a new segment and two new checkpoints, after which all older files are removed
 // as usual. Only past events have to come from another master.
 //
-// Owned by Replica; lives on its loop.
+// Owned by LogPart; lives on its loop.
 #pragma once
 
 #include <string>
@@ -16,11 +16,11 @@
 
 namespace gfs::master {
 
-struct Replica;
+struct LogPart;
 
 class DirectoryScrubber {
  public:
-  explicit DirectoryScrubber(Replica& replica);
+  explicit DirectoryScrubber(LogPart& log);
 
   // Runs until it is cancelled.
   Task<> run();
@@ -39,7 +39,7 @@ class DirectoryScrubber {
   Task<> report(bool needs_entries);
   Instant now() const;
 
-  Replica& replica_;
+  LogPart& log_;
   std::string damage_;      // empty: none is known
   std::string unrepaired_;  // the same for the small files
   Instant due_{}, not_before_{};

@@ -6,25 +6,25 @@
 #include "base/log.h"
 #include "base/probe.h"
 #include "bus/monitoring/directory_fault.h"
-#include "master/replica.h"
+#include "master/log/log_part.h"
 
 namespace gfs::master {
 
 namespace {
 
 // Returns 0 if the id is lost.
-Task<MasterId> find_own_id(Replica* replica) {
-  const auto place = co_await replica->votes.load(replica->identity.cluster, true).outcome();
+Task<MasterId> find_own_id(LogPart* part) {
+  const auto place = co_await part->votes.load(part->identity.cluster, true).outcome();
   if (const std::optional<GroupPlace> found = place.value_or(std::nullopt)) co_return found->self;
-  co_return (co_await replica->log_end.load(replica->identity.epoch)).self;
+  co_return (co_await part->log_end.load(part->identity.epoch)).self;
 }
 
-Task<std::vector<bus::Address>> find_other_masters(Replica* replica, MasterId self) {
-  const Settings& settings = replica->settings;
-  std::vector<bus::Address> all = co_await load_masters(replica->environment.disk);
+Task<std::vector<bus::Address>> find_other_masters(LogPart* part, MasterId self) {
+  const Settings& settings = part->settings;
+  std::vector<bus::Address> all = co_await load_masters(part->disk);
   if (all.empty() && settings.keys != nullptr) all = settings.keys->masters();
   if (all.empty()) {
-    for (const bus::MasterInfo& one : replica->state.masters()) {
+    for (const bus::MasterInfo& one : part->state.masters()) {
       if (one.id != self) all.push_back(one.address);
     }
   }
@@ -36,19 +36,18 @@ Task<std::vector<bus::Address>> find_other_masters(Replica* replica, MasterId se
 
 }  // namespace
 
-Task<bool> handle_failed_start(Replica* replica, Error why) {
-  const Settings& settings = replica->settings;
-  Disk& disk = replica->environment.disk;
+Task<bool> handle_failed_start(LogPart* part, Error why) {
+  const Settings& settings = part->settings;
+  Disk& disk = part->disk;
   if (settings.recover_alone || settings.format || settings.restore || why.code == Code::in_use) co_return fail(why);
   // The other masters have a better log than `log repair` would leave.
-  if (replica->identity.grouped)
-    why.message.resize(std::min(why.message.find(LogStore::kCutAdvice), why.message.size()));
-  Mending mending{replica->identity.cluster, {}, {}, false};
-  if (replica->identity.grouped) mending.before = (co_await find_own_id(replica).outcome()).value_or(MasterId());
-  mending.masters = (co_await find_other_masters(replica, mending.before).outcome()).value_or(mending.masters);
-  replica->endpoint.set_cluster(mending.cluster);
-  co_await bus::report_failed_start(replica->endpoint, mending.masters, hex(mending.before), why);
-  if (!is_damage(why) || !replica->identity.grouped) co_return fail(why);
+  if (part->identity.grouped && is_damage(why)) why.advice.clear();
+  Mending mending{part->identity.cluster, {}, {}, false};
+  if (part->identity.grouped) mending.before = (co_await find_own_id(part).outcome()).value_or(MasterId());
+  mending.masters = (co_await find_other_masters(part, mending.before).outcome()).value_or(mending.masters);
+  part->endpoint.set_cluster(mending.cluster);
+  co_await bus::report_failed_start(part->endpoint, mending.masters, hex(mending.before), why);
+  if (!is_damage(why) || !part->identity.grouped) co_return fail(why);
   if (mending.before.value == 0) {
     co_return fail(why.code,
                    "{}. Remove this master from the group, empty the directory, and let it join again; if all other "
@@ -59,11 +58,11 @@ Task<bool> handle_failed_start(Replica* replica, Error why) {
     co_return fail(why.code, "{}; with --join ADDRESS of another master it gets everything from there", why.message);
   if (const Duration delay = co_await mending_delay(disk); delay > 0s) {
     log::error("directory_damaged_again", {{"why", why.text()}, {"wait_s", to_ms(delay) / 1000}});
-    co_await replica->environment.executor.sleep(delay);
+    co_await part->executor.sleep(delay);
   }
   // Unless the other masters have a leader, this directory may hold the only copy of some entries.
   const Newcomer newcomer{mending.masters, mending.cluster, mending.before, {}};
-  const Result<> replaceable = co_await ask_to_replace(replica->endpoint, newcomer).outcome();
+  const Result<> replaceable = co_await ask_to_replace(part->endpoint, newcomer).outcome();
   if (!replaceable) {
     why.message += "; the other masters cannot replace it now: " + replaceable.error().text();
     if (replaceable.error().code != Code::unavailable) co_return fail(why);

@@ -5,11 +5,11 @@
 
 namespace gfs::master {
 
-struct Replica;
+struct LogPart;
 
-// Reports `why`, the error of Replica::open(), to the other masters. If the directory is damaged and they have the
+// Reports `why`, the error of opening it, to the other masters. If the directory is damaged and they have the
 // complete state, moves it aside (consensus/mending.h) and returns true. Returns false if they have no leader yet, and
 // fails with `why` if they cannot help.
-Task<bool> handle_failed_start(Replica* replica, Error why);
+Task<bool> handle_failed_start(LogPart* part, Error why);
 
 }  // namespace gfs::master

@@ -5,7 +5,7 @@
 // file or a revocation. It therefore answers from a view: a copy of the state with the whole log applied. The copy shares
 // its pages with the state, is never written to disk, and is dropped when a leader appears.
 //
-// Owned by Replica; lives on its loop.
+// Owned by FilesPart; lives on its loop.
 #pragma once
 
 #include "master/files/services/stale_reads.h"

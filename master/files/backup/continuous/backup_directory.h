@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/disk/disk.h"
-#include "master/master.h"
+#include "master/settings.h"
 
 namespace gfs::master {
 

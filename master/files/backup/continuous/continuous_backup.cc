@@ -8,9 +8,7 @@
 #include "base/probe.h"
 #include "base/runtime/scoped_timer.h"
 #include "bus/files/database_files.h"
-#include "bus/monitoring/directory_fault.h"
 #include "master/files/backup/backup_service.h"
-#include "master/replica.h"
 
 namespace gfs::master {
 
@@ -28,11 +26,12 @@ Result<> refuse_newer(const GrowingBackup& backup) {
 
 }  // namespace
 
-ContinuousBackup::ContinuousBackup(Replica& replica)
-    : replica_(replica),
-      executor_(replica.environment.executor),
-      directory_(replica.environment.disk, replica.settings.backup),
-      entries_(executor_, replica.environment.disk, replica.log, replica.recent, {replica.identity.epoch}),
+ContinuousBackup::ContinuousBackup(LogPart& log, const KeyDirectory& keys)
+    : log_(log),
+      keys_(keys),
+      executor_(log.executor),
+      directory_(log.disk, log.settings.backup),
+      entries_(executor_, log.disk, log.store, log.recent, {log.identity.epoch}),
       complete_at_(executor_.now()) {}
 
 Task<> ContinuousBackup::run() {
@@ -51,7 +50,7 @@ Task<> ContinuousBackup::run() {
 
 Task<> ContinuousBackup::flush() {
   for (const Instant end = executor_.now() + 1s;
-       current_ && current_->last_index() < replica_.recent.last() && executor_.now() < end;) {
+       current_ && current_->last_index() < log_.recent.last() && executor_.now() < end;) {
     wake_.tell();
     co_await executor_.sleep(5ms);
   }
@@ -61,10 +60,10 @@ void ContinuousBackup::note(const std::vector<bus::Event>& events) {
   const auto locates_journal = [this](const bus::Event& event) {
     if (!main_file_of(event.path) || !is_copied_companion(event.path)) return false;
     const bool is_write = event.kind == "file.grown" || event.kind == "file.changed";
-    return !is_write || replica_.state.chunks().part(event.inode).has_value();
+    return !is_write || log_.state.chunks().part(event.inode).has_value();
   };
   // The new bytes of an overwritten file survive the loss of the masters, so the backup has to know of them.
-  const std::uint64_t rewrites = replica_.state.claims().rewrites_begun();
+  const std::uint64_t rewrites = log_.state.claims().rewrites_begun();
   if (std::exchange(rewrites_seen_, rewrites) == rewrites && std::ranges::none_of(events, locates_journal)) return;
   is_urgent_ = true;
   wake_.tell();
@@ -73,7 +72,7 @@ void ContinuousBackup::note(const std::vector<bus::Event>& events) {
 Task<> ContinuousBackup::keep() {
   co_await directory_.lock();
   // Until then, a member of a group does not know how much of its log is committed.
-  while (!replica_.group->current() || replica_.state.index() == 0) {
+  while (!log_.group->current() || log_.state.index() == 0) {
     complete_at_ = executor_.now();
     co_await executor_.sleep(250ms);
   }
@@ -106,7 +105,7 @@ Task<> ContinuousBackup::keep() {
 Task<> ContinuousBackup::adopt() {
   foreign_.clear();
   renewal_failure_.clear();
-  co_await remove_if_there(*replica_.settings.backup.disk, kNextBackup);
+  co_await remove_if_there(*log_.settings.backup.disk, kNextBackup);
   const Result<Shared> found = co_await GrowingBackup::read(place(kCurrentBackup), 0).outcome();
   if (!found) {
     if (!is_damage(found.error()) && found.error().code != Code::wrong_version) co_await fail(found.error());
@@ -114,7 +113,7 @@ Task<> ContinuousBackup::adopt() {
   } else if (!co_await continues(*found)) {
     foreign_ = fmt::format("this master's log does not continue it; it ends with entry {} of epoch {}",
                            (*found)->last_index(), (*found)->about().epoch);
-  } else if ((*found)->about().epoch == replica_.state.epoch() && entries_.reaches((*found)->last_index())) {
+  } else if ((*found)->about().epoch == log_.state.epoch() && entries_.reaches((*found)->last_index())) {
     PROBE("a master continued its backup after a restart");
     co_await (*found)->trim();
     current_ = *found;
@@ -124,27 +123,27 @@ Task<> ContinuousBackup::adopt() {
 // Within one epoch, the chunkservers refuse a second log. So entries that the log no longer has need no comparison.
 Task<bool> ContinuousBackup::continues(Shared found) {
   const BackupAbout& about = found->about();
-  if (about.cluster != replica_.identity.cluster) co_return false;
-  if (about.epoch > replica_.state.epoch()) co_await refuse_newer(*found);
+  if (about.cluster != log_.identity.cluster) co_return false;
+  if (about.epoch > log_.state.epoch()) co_await refuse_newer(*found);
   // A new leader may need a moment to commit what its predecessor had committed.
-  for (const Instant end = executor_.now() + kBackupLagMax; found->last_index() > replica_.recent.last();) {
-    if (about.epoch != replica_.state.epoch()) co_return false;
-    if (replica_.alone() || executor_.now() >= end) co_await refuse_newer(*found);
+  for (const Instant end = executor_.now() + kBackupLagMax; found->last_index() > log_.recent.last();) {
+    if (about.epoch != log_.state.epoch()) co_return false;
+    if (log_.alone() || executor_.now() >= end) co_await refuse_newer(*found);
     co_await executor_.sleep(250ms);
   }
   const auto [digest, index] = found->last_op();
-  const RestorePoint::Cut& cut = replica_.state.restored().cut();
+  const RestorePoint::Cut& cut = log_.state.restored().cut();
   const bool was_kept = about.epoch == cut.epoch && found->last_index() <= cut.index;
-  if (index == 0 || !entries_.reaches(index - 1)) co_return was_kept || about.epoch == replica_.state.epoch();
+  if (index == 0 || !entries_.reaches(index - 1)) co_return was_kept || about.epoch == log_.state.epoch();
   const Bytes own = co_await entries_.entry(index, std::make_shared<EntryReader>());
   co_return crc32c(own.view()) == digest;
 }
 
 Task<> ContinuousBackup::catch_up(Shared backup, std::shared_ptr<EntryReader> reader) {
-  for (const std::uint64_t end = replica_.recent.last(); backup->last_index() < end;) {
+  for (const std::uint64_t end = log_.recent.last(); backup->last_index() < end;) {
     if (!entries_.reaches(backup->last_index())) co_await fail(Code::unavailable, "it has fallen behind the log");
     LogEntries::Piece piece = co_await entries_.read_after(backup->last_index(), kRecordMax, reader);
-    co_await backup->append(std::move(piece), replica_.log.term());
+    co_await backup->append(std::move(piece), log_.store.term());
   }
 }
 
@@ -182,26 +181,26 @@ Task<bool> ContinuousBackup::is_intact() {
 bool ContinuousBackup::is_outdated() const {
   const BackupAbout now = describe(), &then = current_->about();
   if (now.key != then.key || now.endorsements != then.endorsements) return true;
-  return replica_.checkpointer.last().index > then.index && current_->log_size() > then.size;
+  return log_.checkpointer.last().index > then.index && current_->log_size() > then.size;
 }
 
 Task<ContinuousBackup::Shared> ContinuousBackup::build_next() {
   CHECK(!next_, "a finished replacement is not overwritten");
-  std::uint64_t index = replica_.checkpointer.last().index;
+  std::uint64_t index = log_.checkpointer.last().index;
   if (current_) checkpoint_of_epoch_ = current_->about().index;
-  if (index < checkpoint_of_epoch_) checkpoint_of_epoch_ = index = (co_await replica_.checkpointer.now()).index;
+  if (index < checkpoint_of_epoch_) checkpoint_of_epoch_ = index = (co_await log_.checkpointer.now()).index;
   BackupAbout about = describe();
   about.index = index;
-  const std::shared_ptr<File> checkpoint = co_await replica_.checkpoints.file(index);
+  const std::shared_ptr<File> checkpoint = co_await log_.checkpoints.file(index);
   about.size = co_await checkpoint->size();
-  const std::uint64_t salt = replica_.environment.random.next();
+  const std::uint64_t salt = log_.random.next();
   Result<Shared> built =
       co_await GrowingBackup::create(place(kNextBackup), std::move(about), checkpoint, salt).outcome();
   if (built) {
     Result<> filled = co_await catch_up(*built, std::make_shared<EntryReader>()).outcome();
     if (!filled) built = fail(std::move(filled));
   }
-  if (!built) (void)co_await replica_.settings.backup.disk->remove(kNextBackup).outcome();
+  if (!built) (void)co_await log_.settings.backup.disk->remove(kNextBackup).outcome();
   co_return built;
 }
 
@@ -212,27 +211,26 @@ Task<> ContinuousBackup::report_faults() {
     if (const Duration lag = executor_.now() - complete_at_; why.empty() && lag > kBackupLagMax)
       why = fmt::format("it is {} s behind", to_ms(lag) / 1000);
     if (!std::exchange(reported, !why.empty()) && why.empty()) continue;
-    const bus::ReportDirectoryFault fault{.node = hex(replica_.group->raft().self()),
-                                          .why = why.empty() ? why : replica_.settings.backup.path + ": " + why,
+    const bus::ReportDirectoryFault fault{.node = hex(log_.group->raft().self()),
+                                          .why = why.empty() ? why : log_.settings.backup.path + ": " + why,
                                           .of_backup = true};
-    (void)co_await replica_.faults.report(fault, {});
-    co_await bus::report_directory_fault(replica_.endpoint, replica_.other_masters(), fault);
+    co_await log_.report_fault(fault);
   }
 }
 
 BackupAbout ContinuousBackup::describe() const {
-  BackupAbout about{replica_.identity.cluster,
-                    replica_.state.epoch(),
+  BackupAbout about{log_.identity.cluster,
+                    log_.state.epoch(),
                     0,
                     executor_.wall_now(),
                     "gfs-master " GFS_VERSION,
-                    key_for_backup(replica_.state, replica_.settings.keys, replica_.keys, replica_.identity.cluster)};
-  if (!about.key.empty()) about.endorsements = replica_.trust->endorser.texts();
+                    key_for_backup(log_.state, log_.settings.keys, keys_, log_.identity.cluster)};
+  if (!about.key.empty()) about.endorsements = log_.trust->endorser.texts();
   return about;
 }
 
 GrowingBackup::Place ContinuousBackup::place(std::string path) const {
-  return {executor_, *replica_.settings.backup.disk, std::move(path)};
+  return {executor_, *log_.settings.backup.disk, std::move(path)};
 }
 
 }  // namespace gfs::master

@@ -3,22 +3,22 @@
 // It reads the log as a standby does, so no commit waits for it, and it copies the master's own checkpoints, so it needs no
 // state in memory. A new file is built beside the current one, which keeps growing meanwhile, and then replaces it.
 //
-// Owned by Replica, also on a follower; lives on its loop.
+// Owned by FilesPart, also on a follower; lives on its loop.
 #pragma once
 
 #include "base/runtime/task_group.h"
 #include "base/runtime/wait_list.h"
 #include "bus/messages/events.h"
+#include "master/cluster/keys/key_directory.h"
 #include "master/files/backup/continuous/backup_directory.h"
 #include "master/files/backup/continuous/growing_backup.h"
+#include "master/log/log_part.h"
 
 namespace gfs::master {
 
-struct Replica;
-
 class ContinuousBackup {
  public:
-  explicit ContinuousBackup(Replica& replica);
+  ContinuousBackup(LogPart& log, const KeyDirectory& keys);
 
   // Runs until it is cancelled.
   Task<> run();
@@ -45,7 +45,8 @@ class ContinuousBackup {
   BackupAbout describe() const;
   GrowingBackup::Place place(std::string path) const;
 
-  Replica& replica_;
+  LogPart& log_;
+  const KeyDirectory& keys_;
   Executor& executor_;
   BackupDirectory directory_;
   LogEntries entries_;

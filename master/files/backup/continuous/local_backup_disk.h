@@ -3,7 +3,7 @@
 
 #include "base/disk/disk_workers.h"
 #include "base/disk/posix_disk.h"
-#include "master/master.h"
+#include "master/settings.h"
 
 namespace gfs::master {
 
