@@ -6,6 +6,8 @@
 * Two types of one name in one namespace: the linker would silently use the code of one for both.
 * A clock, machine randomness or sleeping in node code, which gets them from its constructor.
 * A walk over an unordered container where decisions are made: the order would differ from run to run.
+* Replicated state outside master/state, or a test of the log level outside its replay rules.
+* A branch on `unknown_kind`, which only an older peer would answer, or on the text of an error.
 
 Best effort, by regular expressions. Usage: tidy.py ROOT
 """
@@ -35,11 +37,11 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 # The same inside a folder: a part includes only parts to its left. "." are the files that stand in the folder itself.
 # Folders that are joined by "|" form one part.
 PARTS = {
-    "master": "state < log < cluster < files < health < migration < .|files/backup/continuous",
+    "master": "state < settings.h < log < cluster < files < health < migration < .",
     "master/state": "containers < namespace chunks < .|ops|keys|queues|mounts|consensus|deletion|expiry|packs|objects"
-    "|backup|versions|work",
+    "|backup|versions|work|migration",
     "master/log": "monitoring consensus/raft < journal < events < checkpoint < recovery < consensus < .",
-    "master/cluster": "servers < keys < layout < overload repair < space packs masters < .",
+    "master/cluster": "servers < keys versions < layout < overload repair < space packs masters < .",
     "master/files": "events versions < backup < expiry < objects queues < services < mounts shadow < .",
     "master/health": "work < report < alerts < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
@@ -69,6 +71,31 @@ SCOPE_OR_TYPE = re.compile(r"^namespace ([\w:]*) ?\{|^(\})  // namespace|^(?:str
                            re.M)
 UNORDERED = re.compile(r"\bunordered_(?:multi)?(?:map|set)\s*<")
 WALK = re.compile(r"\bfor\s*\((?:[^;()]|\([^()]*\))*?[^:]:\s*(?!:)\*?([A-Za-z_][\w.\->]*)\s*\)")
+
+# Only the replay rules compare log levels. A migration raises the level, and a reader refuses an unknown one.
+LEVEL_DECIDERS = ("master/state/replay_rules.", "master/migration/")
+LEVEL_READERS = ("master/state/", "master/log/checkpoint/")
+LEVEL = r"(?:\bkLevel\b|\blevel_of\([^;]*?\)|(?:\.|->)level\b(?:\(\))?(?![.\w]))"
+COMPARES = r"\s(?:[=!]=|[<>]=?|<=>)\s"
+LEVEL_TEST = re.compile(rf"\b(?:has_level|needed_level|kLevelOf\w*)\b|{LEVEL}{COMPARES}(?!log::|Level::)"
+                        rf"|{COMPARES}+(?:[\w:]|\.|->|\(\))*?{LEVEL}")
+LEVEL_READ = re.compile(r"\bis_known_level\b|(?:\.|->)level\(\)")
+# What apply() works with.
+STATE_CHANGE = re.compile(r"\b(?:StateUpdate|StateTables|ReplayRules)\b|\bstate_?(?:\.|->)rules\(\)"
+                          r"|^struct \w+Op \{", re.M)
+
+# These classify every error code, in a table or a switch.
+CODE_TABLES = ("base/result.cc", "client_cli/client/cluster/retry_policy.cc", "client_cli/cli/session/advice.cc",
+               "client_cli/cli/session/exit_code.cc")
+UNKNOWN_KIND = re.compile(r"(\bfail\(\s*|\bError\s*[{(]\s*)?(?:gfs::)?\bCode::unknown_kind\b")
+UNKNOWN_KIND_TEST = re.compile(r"[=!]=\s*(?:gfs::)?Code::unknown_kind\b|\bCode::unknown_kind\s*[=!]=")
+
+TEXT_FORMATTERS = ("client_cli/cli/session/error_text.cc",)  # shortens messages for display
+# The `reason` of an event is a documented value, not the text of an error.
+ERROR_TEXT = r"(?<!event)(?:\.|->)(?:message|reason)\b|\berror(?:\(\))?(?:\.|->)text\(\)"
+FIXED_TEXT = r'(?:"|(?:\w+::)*k[A-Z])'
+TEXT_TEST = re.compile(rf"(?:{ERROR_TEXT})(?:\s*\.(?:contains|starts_with|ends_with|r?find|compare)\("
+                       rf'|\s+[=!]=\s+{FIXED_TEXT})|"\s+[=!]=\s+(?:\w|\.|->|\(\))*?(?:{ERROR_TEXT})')
 
 
 def below(path: str, folder: str) -> bool:
@@ -103,8 +130,11 @@ def part_of(path: str, folder: str) -> tuple[str, int | None]:
 
 
 def without_comments_and_strings(text: str) -> str:
+    """Blanks them, except for line breaks and the quotes around an ordinary string."""
+
     def blank(match: re.Match[str]) -> str:
-        return re.sub(r"[^\n]", " ", match.group(0))
+        spaces = re.sub(r"[^\n]", " ", match.group(0))
+        return f'"{spaces[1:-1]}"' if match.group(0).startswith('"') else spaces
 
     return re.sub(r'//[^\n]*|/\*.*?\*/|R"\(.*?\)"|"(?:\\.|[^"\\\n])*"', blank, text, flags=re.S)
 
@@ -152,6 +182,41 @@ def check_clocks(path: str, code: str) -> Problems:
             yield number, f"{found.group(0).strip()}: time and randomness come from the constructor"
 
 
+def matches(pattern: re.Pattern[str], code: str, why: str) -> Problems:
+    return ((code.count("\n", 0, found.end()) + 1, why) for found in pattern.finditer(code))
+
+
+def check_state(path: str, code: str) -> Problems:
+    if not path.startswith("master/") or path.startswith("master/state/"):
+        return
+    why = "replicated state, its ops and their rules belong in master/state"
+    if "/state/" in path:
+        yield 1, why
+    if not path.startswith(LEVEL_READERS):
+        yield from matches(STATE_CHANGE, code, why)
+
+
+def check_levels(path: str, code: str) -> Problems:
+    if path.startswith(LEVEL_DECIDERS) or "evel" not in code:
+        return
+    why = "tests the log level: services assume the newest, and apply() has master/state/replay_rules.h"
+    found = set(matches(LEVEL_TEST, code, why))
+    if not path.startswith(LEVEL_READERS):
+        found.update(matches(LEVEL_READ, code, why))
+    yield from sorted(found)
+
+
+def check_errors(path: str, code: str) -> Problems:
+    why = "branches on unknown_kind: every peer has our protocol, and so knows the request"
+    if path in CODE_TABLES:
+        yield from matches(UNKNOWN_KIND_TEST, code, why)
+    elif "unknown_kind" in code:
+        yield from ((code.count("\n", 0, found.end()) + 1, why) for found in UNKNOWN_KIND.finditer(code)
+                    if not found[1])
+    if path not in TEXT_FORMATTERS and re.search(r"message|reason|text\(", code):
+        yield from matches(TEXT_TEST, code, "decides on the text of an error: use its code, cause or another field")
+
+
 def unordered_names(code: str) -> set[str]:
     """Names declared as unordered containers: the word after the closing '>' of the type."""
     names: set[str] = set()
@@ -196,7 +261,10 @@ def check_file(root: pathlib.Path, path: str, text: str) -> Iterator[str]:
     header_code = ""
     if path.endswith(".cc") and header.is_file():
         header_code = without_comments_and_strings(header.read_text(encoding="utf-8"))
-    for check in (check_includes(path, text), check_clocks(path, code), check_order(path, code, header_code)):
+    checks = [check_includes(path, text), check_clocks(path, code), check_order(path, code, header_code)]
+    if path.split("/")[0] not in EVERYTHING:
+        checks += [check_state(path, code), check_levels(path, code), check_errors(path, code)]
+    for check in checks:
         yield from (f"{path}:{number}: {why}" for number, why in check)
 
 
