@@ -159,6 +159,11 @@ class Daemons(unittest.TestCase):
         self.assertIn("not the data directory", self.check_config("gfs-master").stderr)
         self.assertIn("not empty", self.check_config("gfs-master", "--format").stderr)
 
+    def test_a_switch_is_refused_as_a_path(self):
+        done = self.check_config("gfs-master", "--format", "--backup-to", "off")
+        self.assertEqual(done.returncode, 2, done.stderr)
+        self.assertIn("backup_to", done.stderr)
+
     def test_a_tilde_in_the_settings_is_the_home_directory(self):
         with open(f"{self.root}/config.toml", "w") as file:
             file.write('data = "~/config.toml"\rlisten = "127.0.0.1:7500"\r')
