@@ -1,5 +1,5 @@
-// HealthPart: owns everything that operators are told: the health report, the watch over the users' work, alerts and the
-// web page.
+// HealthPart: owns everything that operators are told: the health report, the watch over the users' work, alerts and
+// the web page.
 //
 // Owned by Replica, and its Leader by Leadership; lives on their loop.
 #pragma once
