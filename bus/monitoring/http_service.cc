@@ -38,16 +38,10 @@ Result<> HttpService::start(Settings settings) {
   at_ = *at;
   if (chosen) return listen();
   at_.port += kPortsAfterControl;
-  offer_.emplace(loop_, at_.host, at_.port, [this] {
-    if (server_ || encrypted_) yield_port();
-  });
-  if (offer_->claimed()) {
-    yield_port();
-  } else if (const Result<> listening = listen(); !listening) {
+  if (const Result<> listening = listen(); !listening) {
     log::warn("no_http", {{"why", listening.error().message}, {"set", "http"}});
     encrypted_ = false;
   }
-  if (!server_ && !encrypted_) offer_.reset();
   return {};
 }
 
@@ -57,13 +51,6 @@ std::string HttpService::url(const std::string& host) const {
   const std::string shown = !wildcard ? at_.host : host.empty() ? "127.0.0.1" : host;
   const bool brackets = shown.contains(':') && !shown.starts_with('[');
   return fmt::format("{}://{}:{}/", encrypted_ ? "https" : "http", brackets ? "[" + shown + "]" : shown, at_.port);
-}
-
-void HttpService::yield_port() {
-  server_.reset();
-  encrypted_ = false;
-  log::warn("no_http",
-            {{"why", fmt::format("port {} is the control port of another daemon", at_.port)}, {"set", "http"}});
 }
 
 Result<> HttpService::listen() {
@@ -124,7 +111,6 @@ Task<HttpServer::Answer> HttpService::serve(HttpServer::Request request) {
     co_return HttpServer::Answer{refused == 0 ? 200 : refused, "text/html; charset=utf-8", std::string(node_.page)};
   }
   const bool for_page = node_.overview && (request.path == "/overview" || request.path == "/history");
-  // With a metrics token, the overview does not need `view`, which a leader of an older version lacks.
   if (node_.view &&
       (request.path == "/activity" || request.path == "/browse" || (for_page && refusal(request.token) != 0)))
     co_return co_await serve_view(std::move(request));

@@ -24,7 +24,6 @@
 #include "base/runtime/hangup.h"
 #include "bus/messages/cluster/web_page.h"
 #include "bus/monitoring/host_port.h"
-#include "bus/monitoring/port_handover.h"
 #include "bus/security/keyring.h"
 
 namespace gfs::bus {
@@ -60,8 +59,6 @@ class HttpService {
   Result<> listen_with(std::string certificate);
   // Keeps the present certificate if the file cannot be used.
   void reload_certificate();
-  // Leaves the default port to a daemon that needs it as its control port.
-  void yield_port();
   // Switches to TLS when the cluster enables keys.
   void on_keys();
   Task<HttpServer::Answer> serve(HttpServer::Request request);
@@ -78,7 +75,6 @@ class HttpService {
   bool encrypted_ = false;   // it serves TLS, or will once the certificate can be used
   std::string certificate_;  // as it is served
   std::unique_ptr<HttpServer> server_;
-  std::optional<PortOffer> offer_;  // only for the default port
   // A reload that is still queued on the loop must not outlive this object.
   const std::shared_ptr<HttpService*> self_ = std::make_shared<HttpService*>(this);
   HangupListener hangups_;

@@ -130,21 +130,8 @@ class Neighbours(unittest.TestCase):
         harness.wait_for("HTTP", lambda: "event=http" in daemon.wait_ready().log())
         return daemon
 
-    def test_a_later_neighbour_gets_the_port(self) -> None:
-        master = self.serving(self.daemon("gfs-master", 0, "--format"))
-        server = self.serving(self.daemon("gfs-chunkserver", 4, "--master", self.master))
-        shadow = self.serving(self.daemon("gfs-master", 8, "--follow", self.master))
-        for daemon in (master, server):
-            self.assertIn("control port of another daemon", daemon.log())
-        self.assertEqual(get(address_of(shadow), "/healthz")[0], 200)
-
-    def test_neighbours_start_together(self) -> None:
-        daemons = [self.daemon("gfs-chunkserver", offset, "--master", self.master) for offset in (12, 4, 8)]
-        for daemon in [self.daemon("gfs-master", 0, "--format"), *daemons]:
-            daemon.wait_ready()
-
-    def test_a_configured_port_is_kept(self) -> None:
-        self.serving(self.daemon("gfs-master", 0, "--format", "--http", f"127.0.0.1:{self.base + 4}"))
+    def test_the_http_port_is_kept(self) -> None:
+        self.serving(self.daemon("gfs-master", 0, "--format"))
         server = self.daemon("gfs-chunkserver", 4, "--master", self.master)
         self.assertNotEqual(server.process.wait(timeout=60), 0)
         self.assertIn("in use", server.log())
