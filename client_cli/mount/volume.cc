@@ -195,8 +195,8 @@ bool Volume::is_cut_off() const { return !trouble().empty() || parts_->connectio
 
 void Volume::note_stopping() { parts_->files.note_stopping(); }
 
-Task<> Volume::close() {
-  const Result<> committed = co_await parts_->files.commit_all().outcome();
+Task<> Volume::close(Ending ending) {
+  const Result<> committed = co_await parts_->files.commit_all(ending == Ending::unmounted).outcome();
   co_await parts_->session.close();
   co_await Result<>(committed);
 }

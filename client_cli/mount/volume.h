@@ -49,8 +49,11 @@ class Volume {
   bool is_cut_off() const;
   // The caller announces with this that it is about to cancel all calls, and will then call close().
   void note_stopping();
+  // How a mount ends. The kernel may drop the last releases at an unmount, so handles that are left count as closed.
+  // After an interruption, their programs are still writing, so those files stay incomplete.
+  enum class Ending : std::uint8_t { unmounted, interrupted };
   // Sends everything that is still unsent, and ends the session. No call may follow.
-  Task<> close();
+  Task<> close(Ending ending = Ending::unmounted);
   // The caller counts `requests` and `errors`.
   bus::MountCounters& counters();
   // For log lines: a path that the node has or had, relative to the mount.

@@ -70,7 +70,6 @@ Task<> Volume::zero(HandleId handle, std::uint64_t offset, std::uint64_t size, T
   PageGuard pages(parts_->group, open->shared);
   File& file = open->shared->file;
   // The extension comes first, because a quota may refuse it.
-  if (offset + size > file.size()) co_await file.view().refresh();
   co_await parts_->extend(open, offset + size);
   co_await punch(handle, offset, size, thread);
   pages.succeeded();

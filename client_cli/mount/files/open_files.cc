@@ -292,11 +292,14 @@ Task<> OpenFiles::commit_written(std::uint64_t after) {
   (void)co_await all_of(std::move(commits));
 }
 
-Task<> OpenFiles::commit_all() {
+Task<> OpenFiles::commit_all(bool closes) {
   std::vector<Task<>> commits;
   const std::map<InodeId, std::shared_ptr<Shared>> all = files_;
   commits.reserve(all.size());
-  for (const auto& [inode, shared] : all) commits.push_back(shared->file.commit(File::Commit::closing));
+  for (const auto& [inode, shared] : all) {
+    const bool is_complete = closes || shared->writers == 0;
+    commits.push_back(shared->file.commit(is_complete ? File::Commit::closing : File::Commit::all));
+  }
   std::vector<Result<>> results = co_await all_of(std::move(commits));
   co_await finishing_.idle();
   for (Result<>& result : results) co_await std::move(result);

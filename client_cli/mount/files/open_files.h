@@ -101,8 +101,8 @@ class OpenFiles {
   Task<> announce_closed_in(InodeId directory);
   // Commits the files that were written after this value of Services::writes. The handles of each file report its errors.
   Task<> commit_written(std::uint64_t after);
-  // Commits all files, and waits for those that are being closed.
-  Task<> commit_all();
+  // Commits all files, and waits for those that are being closed. `closes`: files with writers become complete, too.
+  Task<> commit_all(bool closes);
 
  private:
   Task<> keep(Shared* shared);
