@@ -98,7 +98,8 @@ struct ChunkServer::Parts {
         name(disks.front().name),
         gossip_bus(gossip_of),
         settings(std::move(settings_of)),
-        endpoint(executor, random, bus, {.role = bus::kChunkserver, .program = "gfs-chunkserver " GFS_VERSION}),
+        endpoint(executor, random, bus,
+                 {.role = bus::kChunkserver, .program = "gfs-chunkserver " GFS_VERSION, .protocol = settings.protocol}),
         store(executor, std::move(disks), disk_settings()),
         memory(executor, disk),
         staging(executor, settings.staging_max, settings.staging_age) {}
@@ -434,7 +435,8 @@ void ChunkServer::Parts::join_gossip(ServerId self) {
   member.rack = settings.rack;
   member.program = "gfs-chunkserver " GFS_VERSION;
   member.address = settings.gossip_advertise.empty() ? gossiping : settings.gossip_advertise;
-  members.emplace(executor, random, *gossip_bus, std::move(member), gossip::GossipService::Settings{});
+  members.emplace(executor, random, *gossip_bus, std::move(member),
+                  gossip::GossipService::Settings{.protocol = settings.protocol});
   members->set_load([this] {
     const DiskSet::Totals totals = store.totals();
     return gossip::GossipService::Load{totals.used, totals.free, endpoint.counters().served};

@@ -14,6 +14,7 @@
 #include "base/random.h"
 #include "base/runtime/executor.h"
 #include "bus/bus.h"
+#include "bus/protocol.h"
 #include "bus/security/key_file.h"
 #include "bus/security/keyring.h"
 #include "chunkserver/disks/data_disk.h"
@@ -60,7 +61,8 @@ struct Settings {
   std::vector<std::string> forget_disks;  // directories, named as before, whose disks will not come back
   // The first directory is empty, and may be the mount point of a missing disk: a master is asked before it is used.
   bool maybe_unmounted = false;
-  std::uint64_t chunk_size = 64ull << 20;  // for tests only: must equal the master's
+  std::uint64_t chunk_size = 64ull << 20;          // for tests only: must equal the master's
+  std::uint32_t protocol = bus::kProtocolVersion;  // for tests only: imitates another version
   // Chunks whose committed length is remembered. About others a secondary asks the primary.
   std::size_t commit_marks = 65536;
   // For the simulator's checkers only: called for each mutation that this server has applied, and for each one that it

@@ -12,7 +12,6 @@
 #include "base/runtime/service_manager.h"
 #include "base/secrets.h"
 #include "bus/monitoring/monitor.h"
-#include "bus/monitoring/port_handover.h"
 #include "bus/names/resolve_listen.h"
 #include "bus/start_checks.h"
 #include "bus/zmq/keys/node_bus.h"
@@ -163,10 +162,12 @@ Result<> check_start(const Options& options) {
   return bus::check_node_key(first, options.join, bus::kChunkserver);
 }
 
-void warn_of_doubtful_settings(const Options& options) {
-  for (const std::string& directory : options.data) warn_of_doubt("data", doubt_about_path(directory));
+Result<> check_doubtful_settings(const Options& options) {
+  for (const std::string& directory : options.data) {
+    if (Result<> valid = check_path_setting("data", directory); !valid) return valid;
+  }
   const std::string& trace = options.monitor.trace.to;
-  if (!trace.contains("://")) warn_of_doubt("trace", doubt_about_path(trace));
+  return trace.contains("://") ? Result<>() : check_path_setting("trace", trace);
 }
 
 int parse_and_run(int argc, char** argv) {
@@ -224,7 +225,7 @@ int parse_and_run(int argc, char** argv) {
   if (!file.empty()) ready = read_file(file, options, settings);
   if (ready) ready = complete(options);
   if (ready) ready = bus::check_settings(options.monitor);
-  if (ready) warn_of_doubtful_settings(options);
+  if (ready) ready = check_doubtful_settings(options);
   if (ready && !check) wait_for_disk_and_address(options);
   if (ready) ready = bus::resolve_listen(options.listen);
   options.keyed = !options.join.empty() ||
@@ -236,7 +237,6 @@ int parse_and_run(int argc, char** argv) {
     return check ? 2 : code;
   }
   if (check) return 0;
-  const bus::PortClaim claim(options.listen);
   return run(options, std::move(settings));
 }
 

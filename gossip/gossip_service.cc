@@ -38,7 +38,9 @@ GossipService::GossipService(Executor& executor, Random& random, bus::Bus& bus, 
       self_(std::move(self)),
       settings_(std::move(settings)),
       listens_(self_.address),
-      endpoint_(executor, random, bus, {.role = static_cast<bus::Role>(self_.role), .program = self_.program}) {}
+      endpoint_(
+          executor, random, bus,
+          {.role = static_cast<bus::Role>(self_.role), .program = self_.program, .protocol = settings_.protocol}) {}
 
 GossipService::~GossipService() {
   endpoint_.stop();

@@ -28,9 +28,10 @@ std::string_view name_of(MemberStatus status);
 class GossipService {
  public:
   struct Settings {
-    bus::Address listen;
-    bus::Address advertise;  // empty: as bound
-    Swim::Settings swim;
+    bus::Address listen = {};
+    bus::Address advertise = {};  // empty: as bound
+    Swim::Settings swim = {};
+    std::uint32_t protocol = bus::kProtocolVersion;  // members with different numbers ignore each other
   };
   struct Load {
     std::uint64_t used = 0, free = 0;

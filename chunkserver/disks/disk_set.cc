@@ -211,7 +211,6 @@ Task<std::uint64_t> DiskSet::write(Mutation mutation) {
   while (held_back_.contains(mutation.handle)) co_await wait_for_move(mutation.handle);
   co_await takes_mutations(mutation.handle);
   if (slots_.size() > 1) co_await check_single_copy(mutation);
-  mutation.may_fill_hole = log_level_ >= kLevelOfHoleFills;
   if (Stack* stack = holder(mutation.handle)) stack->in_use_until = executor_.now() + kInUseFor;
   const ChunkHandle handle = mutation.handle;
   const std::uint64_t length = co_await store_of(handle).writes().write(std::move(mutation));

@@ -74,10 +74,6 @@ class DiskSet {
   // Moves replicas into quarantine if another disk has a newer one of the same chunk. `now`: the master's time.
   Task<> tidy(WallMs now);
 
-  // The level of the masters' log. The stores write newer formats only once it shows that no rollback can follow.
-  void set_log_level(std::uint32_t level) { log_level_ = level; }
-  std::uint32_t log_level() const { return log_level_; }
-
   // How far the disks in use have come, for the master.
   std::vector<bus::DiskProgress> progress() const;
   // These disks are older than the master remembers: puts all their replicas in doubt, durably.
@@ -292,7 +288,6 @@ class DiskSet {
   std::map<ChunkHandle, Version> unsure_moves_;  // failed moves that may have left a copy, with its version
   std::uint64_t opened_ = 0;
   bool closed_ = false;
-  std::uint32_t log_level_ = 0;
   std::uint64_t probes_ = 0;
   std::uint64_t made_ = 0, grown_ = 0;
   bool tidy_due_ = false;  // a chunk may be on two disks

@@ -65,8 +65,8 @@ Task<> HeartbeatLoop::run() {
         turn_to(error.why.front().server);
         continue;
       }
-      const bool serious =
-          error.code == Code::refused || error.code == Code::invalid_argument || error.code == Code::in_use;
+      const bool serious = error.code == Code::refused || error.code == Code::invalid_argument ||
+                           error.code == Code::in_use || error.cause == Cause::other_protocol;
       log::write_limited(serious ? log::Level::error : log::Level::warn, "not_registered",
                          {{"master", settings_.masters[at_]}, {"reason", error.text()}});
       move_on();
@@ -167,9 +167,6 @@ bus::RegisterServer HeartbeatLoop::registration() const {
   ask.data = bus::advertised(settings_.data, at);
   ask.here = ends_.here;
   ask.there = ends_.there;
-  ask.named = true;
-  ask.parts = true;
-  ask.punches = true;
   ask.rack = settings_.rack;
   ask.name = settings_.name;
   ask.capacity = totals.capacity;
@@ -306,7 +303,7 @@ bus::Heartbeat HeartbeatLoop::heartbeat() {
   ask.paces = latencies_.medians(endpoint_.executor().now());
   ask.progress = disks_.progress();
   const DiskSet::Strain strain = disks_.strain();
-  ask.disk_us = std::max<std::uint64_t>(to_us(strain.latency), 1);  // older servers leave it 0
+  ask.disk_us = std::max<std::uint64_t>(to_us(strain.latency), 1);  // 0 means that it was not measured
   ask.disk_impaired = strain.impaired;
   ask.disks_stalled = strain.stalled;
   ask.wall_ms = std::max<WallMs>(endpoint_.executor().wall_now(), 1);
@@ -359,8 +356,6 @@ Task<bool> HeartbeatLoop::beat() {
   heard(reply->now_ms);
   append_lead_ms_ = reply->append_lead_ms;
   collected_goal_ = reply->collected_goal;
-  disks_.set_log_level(reply->level);
-  if (!reply->compares) on_comparison({});
   master_host_ = std::move(reply->host);
   learn(reply->masters);
   note_ends();

@@ -33,7 +33,6 @@ Task<> ask(bus::Endpoint& endpoint, bus::Address master, bus::Address address) {
 Task<> check_new_server(bus::Endpoint& endpoint, std::vector<bus::Address> masters, bus::Address address,
                         std::string directory) {
   while (true) {
-    std::size_t old = 0;
     for (const bus::Address& master : masters) {
       const Result<> allowed = co_await ask(endpoint, master, address).outcome();
       if (allowed) co_return;
@@ -43,13 +42,11 @@ Task<> check_new_server(bus::Endpoint& endpoint, std::vector<bus::Address> maste
                       "{} is empty and no mount point, and {}: the disk of that server is probably not mounted",
                       directory, allowed.error().message);
       }
-      if (allowed.error().code == Code::unknown_kind) ++old;
       log::write_limited(log::Level::warn, "waits_for_master",
                          {{"why", directory + " is empty, and may be the mount point of a missing disk"},
                           {"master", master},
                           {"reason", allowed.error().text()}});
     }
-    if (old == masters.size()) co_return;
     co_await endpoint.executor().sleep(kRetry);
   }
 }

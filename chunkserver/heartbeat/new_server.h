@@ -11,8 +11,8 @@
 
 namespace gfs::chunkserver {
 
-// Waits until a master allows it. Also succeeds if all masters are too old to support the request. Fails with refused
-// if an undrained server is registered at `address` (for a wildcard, at this machine's address).
+// Waits until a master allows it. Fails with refused if an undrained server is registered at `address`
+// (for a wildcard, at this machine's address).
 Task<> check_new_server(bus::Endpoint& endpoint, std::vector<bus::Address> masters, bus::Address address,
                         std::string directory);
 

@@ -15,9 +15,9 @@ constexpr std::size_t kMarkersKept = 64;
 constexpr std::size_t kLargeMarker = 16 << 10;  // more than a jumbo frame
 
 Code probe_failure_of(const Error& error) {
-  if (error.code == Code::unknown_kind) return Code::wrong_version;
-  // A peer that has replied, or has refused a key, can be reached.
-  const bool blocked = error.code == Code::unreachable && error.cause != Cause::reported && !bus::is_key_failure(error);
+  // A peer that has replied, or has refused a key or the protocol, can be reached.
+  const bool blocked = error.code == Code::unreachable && !error.reported && error.cause != Cause::other_protocol &&
+                       !bus::is_key_failure(error);
   return blocked ? Code::unreachable : Code::unavailable;
 }
 

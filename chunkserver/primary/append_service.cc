@@ -30,12 +30,14 @@ Result<> check_end(const PrimaryChunk& chunk, std::uint64_t chunk_size, std::uin
 Result<bus::AppendChunk::Reply> answer_repeat(const PrimaryChunk& chunk, const AppendRecord& record,
                                               const AppendRecords::Ask& question) {
   PROBE("a repeated append was answered from its record");
-  // Clients before 0.6.0 do not read a repeated record back.
+  // Simple clients do not read a repeated record back.
   // The retry of a running append may count as done before the truncation, but a later replay expects its records.
   if (record.index == chunk.configuration.index && record.offset + record.size > chunk.end &&
       question.asked_ms > record.time_ms) {
-    return fail(Code::record_expired, "append {}: a truncation has removed it; append it with a new writer id",
-                question.id.text());
+    return with_cause(
+        Cause::record_removed,
+        fail(Code::record_expired, "append {}: a truncation has removed it; append it with a new writer id",
+             question.id.text()));
   }
   bus::AppendChunk::Reply reply{record.index, record.offset, chunk.end, true};
   if (record.size != question.size || record.digest != question.digest) {
@@ -269,7 +271,7 @@ Task<> AppendService::import_now(PrimaryOrder::Chunk chunk) {
   for (const bus::Member& member : configuration.before_members) {
     Result<bus::InspectChunk::Reply> there = co_await ask_for_records(chunk, member).outcome();
     if (!there) {
-      last.why.push_back({fmt::format("server {} at {}", member.server, member.control), there.error().text()});
+      last.why.push_back(there.error().as_reason(fmt::format("server {} at {}", member.server, member.control)));
       continue;
     }
     AppendRecords records = co_await AppendRecords::decode(there->payload.view());

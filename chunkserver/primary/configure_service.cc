@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kMembersMax = 8;
 constexpr Duration kStepTime = 1s;  // for one try without progress; writers wait this long for each lost message
-// An older member reports no progress of a resync, so the order is repeated, and joins the running copy. The master
+// If a member reports no progress of a resync, the order is repeated, and joins the running copy. The master
 // must learn which member failed while it still waits.
 constexpr int kCopyTries = 30;
 constexpr Duration kRetryErrorsFor = 10s;  // a copy that has failed after this time will not succeed
@@ -42,7 +42,7 @@ Task<typename M::Reply> patiently(bus::Endpoint& endpoint, bus::Member member, M
     Result<typename M::Reply> reply =
         co_await endpoint.call(bus::Peer::at(member.control), std::move(again), options).outcome();
     if (reply) co_return std::move(*reply);
-    const bool was_silent = reply.error().code == Code::deadline && reply.error().cause != Cause::reported;
+    const bool was_silent = reply.error().code == Code::deadline && !reply.error().reported;
     const bool keeps_failing =
         !was_silent && (++errors >= kTries || endpoint.executor().now() - begun >= kRetryErrorsFor);
     if (attempt >= tries || keeps_failing || !may_pass(reply.error().code)) co_await fail(std::move(reply));
@@ -293,11 +293,11 @@ Error ConfigureService::failed(const bus::Configure& ask, const char* what, cons
                                const std::vector<Result<>>& results) const {
   Error error{Code::replica_failed, {}, {}};
   for (std::size_t i = 0; i < results.size(); ++i) {
-    if (!results[i]) error.why.push_back({name_of(members[i]), results[i].error().text()});
+    if (!results[i]) error.why.push_back(results[i].error().as_reason(name_of(members[i])));
   }
   if (error.why.empty()) return error;
   error.message = fmt::format("chunk {} version {}: {} did not {}: {}", ask.handle, ask.version,
-                              error.why.front().server, what, error.why.front().reason);
+                              error.why.front().server, what, error.why.front().text());
   log::write_limited(log::Level::warn, "configuration_failed",
                      {{"chunk", ask.handle}, {"version", ask.version}, {"reason", error.message}});
   return error;

@@ -497,9 +497,9 @@ void PrimaryOrder::fail_waiters(PrimaryChunk& chunk, OrderedWrite& write) {
               {}};
   for (std::size_t member = 0; member < write.members.size(); ++member) {
     if (write.members[member].refused)
-      error.why.push_back({name_of(chunk, member), write.members[member].refused->text()});
+      error.why.push_back(write.members[member].refused->as_reason(name_of(chunk, member)));
   }
-  if (!error.why.empty()) error.message += ": " + error.why.front().server + ": " + error.why.front().reason;
+  if (!error.why.empty()) error.message += ": " + error.why.front().server + ": " + error.why.front().text();
   write.waiters.tell(fail(std::move(error)));
   chunk.progress.tell();
 }

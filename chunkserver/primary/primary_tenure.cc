@@ -111,7 +111,7 @@ Task<bus::AskCommitted::Reply> PrimaryOrder::ask_committed(bus::AskCommitted ask
   co_await check_current(chunk);
   const std::optional<CommittedTo> to = committed(ask.handle, chunk->version);
   if (!to) co_await fail(Code::stale_version, "chunk {} version {}: it ended meanwhile", chunk->handle, chunk->version);
-  co_return bus::AskCommitted::Reply{to->serial, true, to->length};
+  co_return bus::AskCommitted::Reply{to->serial, to->length};
 }
 
 std::optional<CommittedTo> PrimaryOrder::committed(ChunkHandle handle, Version version) const {
@@ -236,10 +236,10 @@ Error PrimaryOrder::unconfirmed(const PrimaryChunk& chunk) const {
     }
     if (missing == 0) continue;
     const std::string late = fmt::format("{} mutations are not confirmed yet", missing);
-    error.why.push_back({name_of(chunk, member), refused ? refused->text() : late});
+    error.why.push_back(refused ? refused->as_reason(name_of(chunk, member)) : Reason{name_of(chunk, member), late});
   }
   error.message = fmt::format("chunk {} version {} is frozen, but its members differ", chunk.handle, chunk.version);
-  if (!error.why.empty()) error.message += ": " + error.why.front().server + ": " + error.why.front().reason;
+  if (!error.why.empty()) error.message += ": " + error.why.front().server + ": " + error.why.front().text();
   return error;
 }
 

@@ -7,6 +7,7 @@
 #include "base/probe.h"
 #include "base/runtime/scoped_timer.h"
 #include "base/scope_exit.h"
+#include "bus/wire_reasons.h"
 #include "chunkserver/format/block_checksums.h"
 #include "chunkserver/monitoring/counters.h"
 
@@ -148,9 +149,9 @@ Task<bus::WriteBatch::Reply> WriteService::write_batch(bus::WriteBatch ask, bus:
   for (const Result<bus::WriteChunk::Reply>& one : co_await all_of(std::move(writes))) {
     reply.codes.push_back(one ? 0 : static_cast<std::uint16_t>(one.error().code));
     reply.texts.push_back(one ? "" : one.error().message);
-    std::vector<std::string>& why = reply.why.emplace_back();
-    for (const Reason& reason : one ? std::vector<Reason>() : one.error().why)
-      why.insert(why.end(), {reason.server, reason.reason});
+    bus::WireReasons why = one ? bus::WireReasons() : bus::pack_reasons(one.error().why);
+    reply.why.push_back(std::move(why.texts));
+    reply.why_fields.push_back(std::move(why.fields));
     reply.serials.push_back(one ? one->serial : Serial());
     reply.lengths.push_back(one ? one->length : 0);
     reply.synced = one && one->synced;
@@ -166,8 +167,6 @@ Task<bus::WriteChunk::Reply> WriteService::write_once(bus::WriteChunk ask, bus::
   if (ask.size == 0 || ask.size > (ask.punch ? chunk_size : kFragmentMax) || ask.offset > chunk_size - ask.size) {
     co_await fail(Code::invalid_argument, "chunk {}: a write of {} bytes at {}", ask.handle, ask.size, ask.offset);
   }
-  if (ask.punch && disks_.log_level() < kLevelOfPunches)
-    co_await fail(Code::overloaded, "chunk {}: this server has not heard that the upgrade is final", ask.handle);
   PrimaryOrder::Chunk chunk = co_await order_.primary_of(ask.handle, ask.version);
   DelayedChunks::Request request(order_.delays(), ask.handle, id);
   raise_floor(*chunk, id.client, ask.floor);

@@ -26,7 +26,6 @@ Task<> WrittenReports::run() {
     }
     const Result<bus::ReportWritten::Reply> reply = co_await master_.report_written(std::move(report)).outcome();
     in_flight_.clear();
-    if (!reply && reply.error().code == Code::unknown_kind) continue;  // an older master
     if (!reply) {
       more = false;
       log::write_limited(log::Level::debug, "written_not_reported", {{"why", reply.error().text()}});

@@ -36,7 +36,7 @@ class QuarantineService {
         master_(master),
         settings_(settings),
         limit_(settings.limit),
-        file_(first_disk, settings.limit.chunk_size) {}
+        file_(first_disk) {}
 
   void serve(bus::Endpoint& endpoint);
   // Unlinks old replicas. Runs until it is cancelled.

@@ -261,6 +261,7 @@ Task<> Resync::transfer(Fetching* fetching, Run run) {
     Result<bus::ReadReplica::Reply> got =
         co_await endpoint_.call(bus::Peer::at(fetching->source.control), std::move(ask), options).outcome();
     if (!got && got.error().code == Code::corrupt && fetching->version.value == 0) co_await fail(got.error());
+    if (!got && got.error().code == Code::deadline) got.error().cause = Cause::source_stalled;
     // The fault is the source's: it has reported it, and the sender of the order will name another source.
     if (!got && got.error().code == Code::corrupt)
       got = fail(Code::unavailable, "{}: {}", fetching->source.control, got.error().message);

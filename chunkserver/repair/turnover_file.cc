@@ -15,8 +15,7 @@ constexpr const char* kTurnoverPath = "turnover";
 constexpr std::uint64_t kTurnoverMagic = 0x314e525554534647;  // "GFSTURN1"
 constexpr std::uint32_t kTurnoverFormat = 1;
 constexpr std::size_t kTurnoverSize = 8 + 4 + 5 * 8 + 4;
-// Release 0.6.0 neither reads nor truncates what follows. Its checksum is combined with the first one, so it
-// does not match after that release has rewritten the beginning.
+// A second part follows. Its checksum is combined with the first one, so the parts of two writes do not match.
 constexpr std::size_t kExtendedSize = kTurnoverSize + 11 * 8 + 4;
 constexpr WallMs kSaveBusyEvery = 1'000, kSaveEvery = 600'000;
 constexpr std::uint64_t kBusyChange = 10;  // replicas
@@ -28,12 +27,6 @@ bool differs_much(std::uint64_t one, std::uint64_t other) {
 bool differs_much(const DeletionBudget::Saved& one, const DeletionBudget::Saved& other) {
   return differs_much(one.spent, other.spent) || differs_much(one.credit, other.credit) ||
          differs_much(one.set_aside, other.set_aside);
-}
-
-// For a file of release 0.6.0, which counted replicas of all sizes together.
-QuarantineLimit::Turnover turnover_of(const DeletionBudget::Saved& replicas, std::uint64_t chunk_size) {
-  const DeletionBudget::Saved bytes{.credit = replicas.credit * chunk_size, .spent = replicas.spent * chunk_size};
-  return {.large = replicas, .bytes = bytes, .small = replicas};
 }
 
 }  // namespace
@@ -57,9 +50,10 @@ Task<TurnoverFile::Saved> TurnoverFile::load() {
   for (DeletionBudget::Saved* one : {&counts.bytes, &counts.small})
     *one = {in.u64(), in.u64(), in.u64(), in.u64(), in.u64()};
   const std::uint32_t second_checksum = in.u32();
-  const bool is_extended = !in.failed() && second_checksum == (checksum ^ crc32c(bytes.data() + kTurnoverSize,
-                                                                                 kExtendedSize - kTurnoverSize - 4));
-  co_return Saved{time, is_extended ? counts : turnover_of(first, chunk_size_)};
+  const bool is_whole = !in.failed() && second_checksum == (checksum ^ crc32c(bytes.data() + kTurnoverSize,
+                                                                              kExtendedSize - kTurnoverSize - 4));
+  if (!is_whole) co_await fail(Code::corrupt, "{} is incomplete", kTurnoverPath);
+  co_return Saved{time, counts};
 }
 
 Task<> TurnoverFile::save(Saved saved) {

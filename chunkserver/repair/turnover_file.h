@@ -20,7 +20,7 @@ class TurnoverFile {
     QuarantineLimit::Turnover turnover;
   };
 
-  TurnoverFile(Disk& disk, std::uint64_t chunk_size) : disk_(disk), chunk_size_(chunk_size) {}
+  explicit TurnoverFile(Disk& disk) : disk_(disk) {}
 
   Task<Saved> load();
   // Does nothing unless the counts have changed enough to be worth a write.
@@ -28,7 +28,6 @@ class TurnoverFile {
 
  private:
   Disk& disk_;
-  const std::uint64_t chunk_size_;
   Saved written_;
   bool is_named_ = false;  // the file's directory has been synced
 };

@@ -177,18 +177,14 @@ Task<std::uint64_t> ReadService::committed_length(ChunkInfo held) {
     co_await fail(Code::suspect, "server {}: chunk {} version {}: serial {} is the last one here, {} is on all members",
                   self_, held.handle, held.version, now->serial, answer->serial);
   }
-  std::optional<std::uint64_t> length;
-  if (answer->has_length) length = answer->length;
-  if (answer->serial >= now->serial) length = now->length;
+  const std::uint64_t length = answer->serial >= now->serial ? now->length : answer->length;
   // This also notes a chunk that had been forgotten.
   marks_.applied(now->handle, now->version, now->serial, now->length);
   marks_.committed(now->handle, now->version, answer->serial, length);
   known = marks_.readable(now->handle, now->version, now->serial, now->length);
   if (!known) {
-    co_await fail(Code::unavailable,
-                  "server {}: chunk {} version {}: appends are in progress, and its primary does "
-                  "not say how long it was before them",
-                  self_, held.handle, held.version);
+    co_await fail(Code::unavailable, "server {}: chunk {} version {}: its committed length is not known", self_,
+                  held.handle, held.version);
   }
   co_return *known;
 }

@@ -287,7 +287,7 @@ Task<> ChunkWrites::make_way(Write* write) {
   const Mutation& mutation = write->mutation;
   const std::uint64_t size = mutation.bytes.size();
   write->effect = effect_of(mutation, activity.plan_length);
-  if (write->overwrites() && mutation.may_fill_hole && !worth_carrying(*chunk, mutation)) {
+  if (write->overwrites() && !worth_carrying(*chunk, mutation)) {
     // The holes are those of the committed state, which a mutation in flight may be about to change.
     if (is_changing(activity, mutation.offset, size)) co_await drained(chunk);
     if (chunk->holes.contain(mutation.offset, size)) write->effect = Effect::fill;

@@ -20,11 +20,6 @@ using bus::MutationKind;
 // The journal carries a mutation of up to this size if a sync follows, so that the data file need not be synced.
 inline constexpr std::uint64_t kCarriedForSyncMax = 256u << 10;
 
-// From this log level on, the journal leaves out the bytes of a write into a hole. Older versions cannot undo one.
-inline constexpr std::uint32_t kLevelOfHoleFills = 7;
-// From this log level on, a journal may have punches. Older versions cannot read their records.
-inline constexpr std::uint32_t kLevelOfPunches = 9;
-
 struct Mutation {
   ChunkHandle handle;
   Version version;
@@ -40,7 +35,6 @@ struct Mutation {
   std::vector<std::uint32_t> checksums;  // one per piece; the caller has verified them
   bool in_order = true;                  // the serial must follow the last one; false only for a deliberate bug
   bool sync_follows = false;             // every member syncs it right after applying it
-  bool may_fill_hole = false;            // the upgrade to kLevelOfHoleFills is final
   std::uint64_t hole_size = 0;           // punch
 
   std::uint64_t size() const { return what == MutationKind::punch ? hole_size : bytes.size(); }

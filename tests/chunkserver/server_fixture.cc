@@ -49,7 +49,6 @@ Task<bus::Heartbeat::Reply> FakeMaster::heartbeat(bus::Heartbeat ask, bus::Calle
   leaving_heard = leaving_heard || ask.leaving;
   bus::Heartbeat::Reply reply;
   reply.known = !knows_nobody;
-  reply.level = level;
   reply.now_ms = now_ms;
   reply.epoch = position.epoch;
   reply.term = position.term;

@@ -39,13 +39,12 @@ class FakeMaster {
   Task<bus::AccuseMember::Reply> accuse(bus::AccuseMember ask, bus::Caller caller);
   Task<bus::Done> sealed(bus::ChunkSealed ask, bus::Caller caller);
   Task<bus::FindChunk::Reply> find_chunk(bus::FindChunk ask, bus::Caller caller);
-  // Served only if a test says so: older masters do not know it.
+  // Served only if a test says so.
   Task<bus::Done> check_new(bus::CheckNewServer ask, bus::Caller caller);
   std::function<Result<>(const bus::CheckNewServer&)> on_check_new;
   Task<bus::ReportWritten::Reply> report_written(bus::ReportWritten ask, bus::Caller caller);
 
   ClusterId cluster;
-  std::uint32_t level = 7;  // of its log
   std::map<ServerId, bus::RegisterServer> servers;
   std::map<ServerId, bus::Peer> peers;
   std::vector<bus::ReportChunks> reports;

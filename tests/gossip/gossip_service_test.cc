@@ -24,12 +24,12 @@ NodeId id(std::size_t number) { return NodeId{{static_cast<std::uint8_t>(number 
 
 // One member process.
 struct Process {
-  Process(Simulation& simulation, std::size_t number, bool begin = true)
+  Process(Simulation& simulation, std::size_t number, bool begin = true, std::uint32_t protocol = bus::kProtocolVersion)
       : host("node" + std::to_string(number)),
         bus(simulation.network, simulation.clock, host),
         control_bus(simulation.network, simulation.clock, host),
         control(simulation.clock, simulation.random, control_bus, {.role = bus::kChunkserver, .program = "test"}),
-        service(simulation.clock, simulation.random, bus, record(number), {address(number), {}, {}}) {
+        service(simulation.clock, simulation.random, bus, record(number), {address(number), {}, {}, protocol}) {
     control.set_cluster(simulation.cluster);
     service.set_load([this] { return GossipService::Load{11, 22, served += 3}; });
     service.on_change([this](const Change& change) { changes.push_back(change); });
@@ -95,6 +95,15 @@ struct GossipServiceTest : testing::Test {
   Simulation simulation;
   std::vector<std::unique_ptr<Process>> processes;
 };
+
+TEST_F(GossipServiceTest, MembersOfAnotherProtocolAreIgnored) {
+  start(3);
+  const Process other(simulation, 3, true, bus::kProtocolVersion - 1);
+  simulation.clock.run_for(1min);
+  EXPECT_TRUE(all_alive());
+  EXPECT_EQ(believe(3, MemberStatus::alive), 0U);
+  EXPECT_TRUE(other.service.swim()->table().all().empty());
+}
 
 TEST_F(GossipServiceTest, MembersMeetAndKnowEachOthersLoad) {
   start(5);

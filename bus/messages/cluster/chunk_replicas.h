@@ -103,7 +103,6 @@ struct ReadReplica {
     std::uint64_t length = 0;
     Bytes payload;
     std::uint32_t written_zeros = 0;  // bit i: block i of the payload has only zeros, but is no hole
-    std::size_t unused_fields() const { return written_zeros == 0 ? 1 : 0; }
     GFS_FIELDS(crcs, length, written_zeros);
   };
   ChunkHandle handle;
@@ -153,7 +152,7 @@ struct ApplyWrite {
   std::int64_t time_ms = 0;         // append, import: the master's time; truncate: TruncateChunk::ctime_ns
   std::vector<std::uint32_t> crcs;  // only with payload; for an append: of its pieces from its start
   Bytes payload;                    // the bytes, if they are in the message
-  bool sync = false;                // saves a SyncReplica if the reply says `synced`; older servers ignore it
+  bool sync = false;                // saves a SyncReplica if the reply says `synced`
   GFS_FIELDS(handle, version, primary, serial, committed, id, what, offset, size, digest, count, index, time_ms, crcs,
              sync);
 };
@@ -213,9 +212,8 @@ struct AskCommitted {
   static constexpr Duration longest = kLongestCall;
   struct Reply {
     Serial serial;
-    bool has_length = false;   // `length` is given: older servers leave it out
     std::uint64_t length = 0;  // of the chunk at that serial
-    GFS_FIELDS(serial, has_length, length);
+    GFS_FIELDS(serial, length);
   };
   ChunkHandle handle;
   Version version;

@@ -45,7 +45,6 @@ struct RegisterServer {
     std::vector<DiskId> confirmed;    // the master remembers the present generation of these disks
     bool compares = false;            // the master will send ReadPositions::compared for this session
     std::int64_t append_lead_ms = 0;  // appends are dated this much later than `now_ms`
-    std::size_t unused_fields() const { return append_lead_ms == 0 ? 1 : 0; }
     GFS_FIELDS(cluster, lease_ms, heartbeat_ms, report_page, term, index, now_ms, epoch, check, restored, confirmed,
                compares, append_lead_ms);
   };
@@ -57,14 +56,9 @@ struct RegisterServer {
   LogPosition seen = {};  // the furthest that it has ever seen
   // The two ends of its connection to the master (Bus::Ends): equal on one machine. Empty: not known.
   std::string here = {}, there = {};
-  bool named = false;                  // it answers Hello with its id, as older servers do not
   std::vector<DiskProgress> progress;  // of the disks in use, at most 64
-  bool parts = false;                  // it knows CopyChunk::part
-  std::string name = {};               // for people; empty: an older server
-  bool punches = false;                // it knows MutationKind::punch
-  std::size_t unused_fields() const { return punches ? 0 : 1; }
-  GFS_FIELDS(server, session, control, data, rack, capacity, used, free, chunks, seen, here, there, named, progress,
-             parts, name, punches);
+  std::string name = {};               // for people
+  GFS_FIELDS(server, session, control, data, rack, capacity, used, free, chunks, seen, here, there, progress, name);
 };
 
 // Shows that the server is alive, and extends its session. refused: as for RegisterServer.
@@ -79,13 +73,9 @@ struct Heartbeat {
     std::uint32_t check = 0;
     std::string host = {};                  // as in Hello::Reply
     std::vector<std::string> masters = {};  // as in Hello::Reply: the group may have grown
-    std::uint32_t level = 0;                // of the log, which `upgrade finalize` raises; 0: an older master
-    bool compares = false;                  // as in RegisterServer::Reply; the leader may have changed
     std::int64_t append_lead_ms = 0;        // as in RegisterServer::Reply
     std::int64_t collected_goal = 0;        // `collected_bytes` once the server's known garbage is in quarantine
-    std::size_t unused_fields() const { return append_lead_ms == 0 ? 1 : 0; }
-    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, level, compares, collected_goal,
-               append_lead_ms);
+    GFS_FIELDS(known, term, index, now_ms, epoch, check, host, masters, collected_goal, append_lead_ms);
   };
   // How fast a member (or the sender itself) carries out the orders of the sender as primary: the median of the last
   // times.
@@ -122,9 +112,8 @@ struct Heartbeat {
   bool disks_stalled = false;    // none of them answers
   std::uint64_t link_rate = 0;   // the result of a recent TestLink, for the next leader; 0: none
   std::int64_t appended_ms = 0;  // a chunk refuses new writers, because it remembers appends up to this future time
-  std::int64_t collected_bytes = -1;  // all that this process has quarantined for a master; -1: an older server
+  std::int64_t collected_bytes = -1;  // all that this process has quarantined for a master; -1: not told
   std::int64_t collected_goal = 0;    // from the last reply, for the next leader
-  std::size_t unused_fields() const { return appended_ms == 0 ? 1 : 0; }
   GFS_FIELDS(server, session, capacity, used, free, chunks, leaving, seen, quarantined, quarantined_bytes,
              quarantined_since_ms, paces, disks, progress, wall_ms, delays, disk_us, disk_impaired, disks_stalled,
              link_rate, collected_bytes, collected_goal, appended_ms);
@@ -440,7 +429,7 @@ struct ProbeAddress {
   static constexpr std::string_view kind = "server.probe_address";
   static constexpr Roles senders = kMaster;
   struct Reply {
-    ServerId server;  // nil: an older server answered there, or an older one was asked
+    ServerId server;  // nil: the node that answered there is no chunkserver
     GFS_FIELDS(server);
   };
   std::string address;

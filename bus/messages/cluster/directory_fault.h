@@ -15,7 +15,6 @@ struct ReportDirectoryFault {
   bool serves = false;         // false: the fault keeps the daemon from starting
   bool needs_entries = false;  // a master can replace the file once the log has grown
   bool of_backup = false;      // it is the directory of a master's continuous backup
-  std::size_t unused_fields() const { return of_backup ? 0 : 1; }
   GFS_FIELDS(node, why, serves, needs_entries, of_backup);
 };
 

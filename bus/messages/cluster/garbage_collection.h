@@ -69,8 +69,7 @@ struct CollectChunks {
 };
 
 // Announces that the last file of each of these chunks has just been deleted. The server moves nothing, but sets credit
-// aside for their collection (chunkserver/repair/quarantine_limit.h). It is sent once, and only to servers whose heartbeats
-// have `collected_bytes`.
+// aside for their collection (chunkserver/repair/quarantine_limit.h). It is sent once.
 struct NoteDropped {
   static constexpr std::string_view kind = "server.note_dropped";
   static constexpr Roles senders = kMaster;

@@ -7,7 +7,6 @@ namespace gfs::bus {
 
 // Master -> chunkserver: push a marker to the data port of `peer`, and ask on its control port whether it has arrived.
 //   unreachable: there is no connection to the control port
-//   wrong_version: `peer` runs a version that does not take markers
 //   unavailable: the probe was inconclusive
 struct ProbePorts {
   static constexpr std::string_view kind = "server.probe_ports";

@@ -25,8 +25,7 @@ struct ReportWritten {
   ServerId server;
   SessionId session;
   std::vector<Written> chunks;  // at most 1024
-  std::int64_t now_ms = 0;      // on the clock of `overwritten_ms`; 0: an older server, whose dates can be too late
-  std::size_t unused_fields() const { return now_ms == 0 ? 1 : 0; }
+  std::int64_t now_ms = 0;      // on the clock of `overwritten_ms`
   GFS_FIELDS(server, session, chunks, now_ms);
 };
 

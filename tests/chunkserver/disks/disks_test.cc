@@ -12,7 +12,7 @@ using bus::DiskState;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-TEST_F(DisksTest, TheJournalCarriesAFillUntilTheUpgradeIsFinal) {
+TEST_F(DisksTest, TheJournalDoesNotCarryAWriteIntoAHole) {
   start_with(1, 1);
   const std::string part(std::size_t{2} * kBlockSize, 'p');
   const auto journal_has_part = [&] {
@@ -20,13 +20,8 @@ TEST_F(DisksTest, TheJournalCarriesAFillUntilTheUpgradeIsFinal) {
       return path.starts_with("journal/") && disk(0, 0).read_now(path).value_or("").contains(part);
     });
   };
-  for (const std::uint32_t level : {kLevelOfHoleFills, kLevelOfHoleFills - 1}) {
-    master.level = level;
-    world.run_for(2s);
-    chunk = ChunkHandle{level};
-    ASSERT_TRUE(configure(1, {0}, true) && write({0}, 1, part.size(), "end") && write({0}, 1, 0, part));
-    EXPECT_EQ(journal_has_part(), level < kLevelOfHoleFills);
-  }
+  ASSERT_TRUE(configure(1, {0}, true) && write({0}, 1, part.size(), "end") && write({0}, 1, 0, part));
+  EXPECT_FALSE(journal_has_part());
 }
 
 TEST_F(DisksTest, DisksThatAreReadOnlyAtTheStartKeepTheirChunks) {

@@ -67,11 +67,6 @@ TEST_F(NewServerTest, OnAWildcardTheMachinesOwnAddressIsAskedAbout) {
   EXPECT_TRUE(registers());
 }
 
-TEST_F(NewServerTest, FormatsIfTheMasterIsTooOldToBeAsked) {
-  ASSERT_TRUE(nodes[0]->start(settings));
-  EXPECT_TRUE(registers());
-}
-
 TEST(NewDirectoryTest, OnlyAnEmptyDirectoryMayMissItsDisk) {
   namespace fs = boost::filesystem;
   const fs::path root = fs::temp_directory_path() / fs::unique_path("gfs-new-directory-%%%%%%%%");

@@ -1,4 +1,4 @@
-// The counts of the limit on bulk deletion survive a restart, an upgrade and a rollback.
+// The counts of the limit on bulk deletion survive a restart.
 #include "chunkserver/repair/turnover_file.h"
 
 #include <gtest/gtest.h>
@@ -10,14 +10,11 @@ namespace gfs::chunkserver {
 namespace {
 
 struct TurnoverFileTest : testing::Test {
-  static constexpr std::size_t kReleasedSize = 56;
-  static constexpr std::uint64_t kChunk = 1000;
-
   std::string save(const QuarantineLimit::Turnover& counts) {
-    EXPECT_TRUE(world.run(TurnoverFile(*disk, kChunk).save({1'000'000, counts})));
+    EXPECT_TRUE(world.run(TurnoverFile(*disk).save({1'000'000, counts})));
     return platter.read_now("turnover").value_or("");
   }
-  QuarantineLimit::Turnover load() { return world.run(TurnoverFile(*disk, kChunk).load()).value().turnover; }
+  QuarantineLimit::Turnover load() { return world.run(TurnoverFile(*disk).load()).value().turnover; }
 
   SimExecutor world;
   SimDisk platter{world, 1};
@@ -41,15 +38,15 @@ TEST_F(TurnoverFileTest, ALargeChangeSurvivesAPowerCut) {
   }
 }
 
-TEST_F(TurnoverFileTest, CountsOfTheLastReleaseApplyToAllSizes) {
-  const std::string tail = save(all).substr(kReleasedSize);
-  const DeletionBudget::Saved released{.credit = 20, .spent = 30, .taken = 40, .charged = 50};
-  const std::string head = save({released, {}, {}}).substr(0, kReleasedSize);
-  const QuarantineLimit::Turnover expected{released, {.credit = 20 * kChunk, .spent = 30 * kChunk}, released};
-  platter.set_content("turnover", head);
-  EXPECT_EQ(load(), expected);
-  platter.set_content("turnover", head + tail);
-  EXPECT_EQ(load(), expected) << "it was rewritten after a rollback";
+TEST_F(TurnoverFileTest, PartsOfDifferentWritesAreNotCombined) {
+  constexpr std::size_t kFirstPart = 56;
+  const std::string tail = save(all).substr(kFirstPart);
+  ++all.large.credit;
+  const std::string head = save(all).substr(0, kFirstPart);
+  for (const std::string& content : {head, head + tail}) {
+    platter.set_content("turnover", content);
+    EXPECT_FALSE(world.run(TurnoverFile(*disk).load()));
+  }
 }
 
 }  // namespace

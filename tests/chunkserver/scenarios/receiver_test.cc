@@ -52,7 +52,7 @@ TEST_F(ReceiverTest, OnlyTheNamedServerAnswers) {
   };
   EXPECT_EQ(read_as(id_of(2)).error().code, Code::unreachable);
   EXPECT_TRUE(read_as(id_of(1)));
-  EXPECT_TRUE(read_as({})) << "older peers name nobody";
+  EXPECT_TRUE(read_as({})) << "simple clients name no receiver";
 }
 
 TEST_F(ReceiverTest, AServerOnAWildcardAdvertisesItsMachinesAddress) {
@@ -64,7 +64,6 @@ TEST_F(ReceiverTest, AServerOnAWildcardAdvertisesItsMachinesAddress) {
   EXPECT_EQ(told.data, "tcp://cs0:7511");
   EXPECT_EQ(told.here, "cs0");
   EXPECT_EQ(told.there, "master");
-  EXPECT_TRUE(told.named);
   // DHCP gives the machine another address.
   nodes[0]->bus->move_to("cs0-new");
   EXPECT_TRUE(until([&] { return master.servers.begin()->second.control == "tcp://cs0-new:7510"; }, 5s));

@@ -142,7 +142,6 @@ class RandomTest : public StoreTest {
       step.name = "write";
       std::string put = text;
       mutation.offset = random.below(length + (before.sealed ? 0 : random.chance(0.3) ? 100000 : 1));
-      mutation.may_fill_hole = true;
       if (!before.sealed && random.chance(0.4)) {
         step.name = "whole blocks";
         put = text_of(random, kBlocksWritten);

@@ -14,9 +14,7 @@ struct HoleFills : StoreTest {
     const std::string text = text_of(random, size);
     states.push_back(states.back());
     put_into(states.back(), offset, text);
-    Mutation piece = mutation(kChunk, 1, states.size() - 1, offset, text);
-    piece.may_fill_hole = true;
-    return piece;
+    return mutation(kChunk, 1, states.size() - 1, offset, text);
   }
 
   void begin(std::uint64_t seed) {
