@@ -80,7 +80,8 @@ inline constexpr std::array kHealthCodes{
     HealthCode{"GFS_SERVERS_FLAPPING",
                "some servers or their disks repeatedly fail and return; check their power, network and log, and run "
                "`why server`"},
-    HealthCode{"GFS_VERSIONS_DIFFER", "nodes run different versions of gfs (see `gossip`); finish the upgrade"},
+    HealthCode{"GFS_VERSIONS_DIFFER",
+               "nodes or clients run different versions of gfs; `health detail` names the machines to upgrade"},
     HealthCode{"GFS_CLOCKS_DIFFER",
                "some machines' clocks are off by more than a minute; find them with `why server` and correct them"},
     HealthCode{"GFS_KEYS_NOT_REQUIRED",
@@ -131,10 +132,8 @@ inline constexpr std::array kHealthCodes{
         "GFS_QUOTA_NEARLY_FULL",
         "a quota will be full within a day; remove files, or use `setpolicy` to raise the quota or to let old files "
         "expire"},
-    HealthCode{
-        "GFS_UPGRADE_UNFINISHED",
-        "an upgrade has not been finalized for a week, so newer guarantees do not apply yet; upgrade all machines "
-        "and run `upgrade finalize`"},
+    HealthCode{"GFS_UPGRADE_UNFINISHED",
+               "version 0.7.0 reported an upgrade that was not finalized; this version never raises the code"},
     HealthCode{"GFS_TRASH_FULL",
                "the trash is full, so its oldest items are purged early; see `trash ls` and `trash purge`"},
     HealthCode{"GFS_TRASH_PURGED",

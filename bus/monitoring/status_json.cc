@@ -57,7 +57,6 @@ nlohmann::ordered_json json_of(const ClusterStatus::Reply& s) {
   if (s.space != ClusterStatus::Space()) json["space"] = json_of(s.space);
   if (s.room.known) json["room"] = json_of(s.room);
   if (s.masters > 1) json["masters"] = {{"total", s.masters}, {"spare", s.masters_spare}};
-  if (s.may_go_back) json["may_go_back"] = true;
   if (s.follows.empty()) return json;
   json["role"] = "shadow";
   json["follows"] = s.follows;

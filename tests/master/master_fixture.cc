@@ -117,7 +117,7 @@ Task<bus::CopyChunk::Reply> FakeServer::copy(bus::CopyChunk ask, bus::Caller) {
   if (source == nullptr) co_await fail(Code::not_found, "chunk {}: not held here", ask.source);
   if (source->version != ask.version)
     co_await fail(Code::stale_version, "chunk {} has version {}", ask.source, source->version);
-  const std::uint64_t length = (ask.part || !ask.parts.empty()) && copies_parts ? ask.size : source->length;
+  const std::uint64_t length = ask.part || !ask.parts.empty() ? ask.size : source->length;
   hold(ask.handle, Version{1});
   co_return bus::CopyChunk::Reply{length, copy_digest};
 }
@@ -205,14 +205,13 @@ Task<bus::Done> FakeServer::release(bus::ReleaseChunk ask, bus::Caller) {
 Task<bus::ProbeAddress::Reply> FakeServer::probe(bus::ProbeAddress ask, bus::Caller) {
   if (unreachable.contains(ask.address)) co_await fail(Code::unreachable, "{}: connection refused", ask.address);
   for (const auto& [server, one] : world_.fakes) {
-    if (one->advertise.value_or(one->control) == ask.address && one->named && named)
-      co_return bus::ProbeAddress::Reply{server};
+    if (one->advertise.value_or(one->control) == ask.address) co_return bus::ProbeAddress::Reply{server};
   }
   co_return bus::ProbeAddress::Reply{};
 }
 
 Task<bus::Hello::Reply> FakeServer::hello(bus::Hello, bus::Caller) {
-  co_return bus::Hello::Reply{endpoint_->cluster(), "fake", 0, named ? id : ServerId{}};
+  co_return bus::Hello::Reply{endpoint_->cluster(), "fake", 0, id};
 }
 
 Task<bus::AskLogSeen::Reply> FakeServer::log_seen(bus::AskLogSeen, bus::Caller) {
@@ -235,10 +234,7 @@ Task<> FakeServer::join() {
                           held.size(),
                           seen,
                           ends.here,
-                          ends.there,
-                          named};
-  ask.parts = copies_parts;
-  ask.punches = punches;
+                          ends.there};
   ask.name = name;
   Result<bus::RegisterServer::Reply> reply =
       co_await endpoint_->call(bus::Peer::at(kMasterAddress), std::move(ask)).outcome();

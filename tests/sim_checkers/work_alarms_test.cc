@@ -343,16 +343,14 @@ TEST_F(WorkAlarms, WorkersThatAllStopCleanlyRaiseNothingAlsoAfterAnElection) {
   EXPECT_THAT(alerts_within(7min), IsEmpty());
 }
 
-TEST_F(WorkAlarms, OnlyANewGatewayThatVanishesHasDied) {
+TEST_F(WorkAlarms, OnlyAGatewayThatVanishesHasDied) {
   const auto report = [this](const std::string& address, const std::string& version, bool stopping) {
     const bus::ReportGateway ask{.address = address, .root = "/a", .version = version, .stopping = stopping};
     ASSERT_TRUE(run(scene.ask_master(ask)));
   };
-  report("old:1", "", false);
   report("stopped:1", "0.7.0", false);
   report("stopped:1", "0.7.0", true);
   report("dead:1", "0.7.0", false);
-  EXPECT_THAT(run(admin().diagnose())->older_clients, ElementsAre("the S3 gateway old:1 (version <0.7.0)"));
   EXPECT_THAT(alerts_within(5min), IsEmpty());
   EXPECT_THAT(alerts_within(1min), ElementsAre("GFS_SERVICE_DIED gateway dead:1"));
   ASSERT_TRUE(run(limited_to("/a").parts().context.master.ask(

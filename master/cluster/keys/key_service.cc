@@ -147,9 +147,12 @@ Task<bus::JoinCluster::Reply> KeyService::join(bus::JoinCluster ask, bus::Caller
     const std::string asked = ask.key.text();
     if ((*guest)->node == asked) return ChangeKeysOp();  // the first answer was lost
     if (ask.fits != 0 && (ask.fits & reply.role) == 0)
-      return fail(Code::refused, "this invitation is for the role {}, which cannot be used here",
-                  bus::name_of(static_cast<bus::Role>(reply.role)));
-    if (!(*guest)->node.empty()) return fail(Code::refused, "this invitation was used already");
+      return with_advice("ask an admin for a new token with the right role (`key invite --role ROLE`)",
+                         fail(Code::refused, "this invitation is for the role {}, which cannot be used here",
+                              bus::name_of(static_cast<bus::Role>(reply.role))));
+    if (!(*guest)->node.empty())
+      return with_advice("ask an admin for a new token with the right role (`key invite --role ROLE`)",
+                         fail(Code::refused, "this invitation was used already"));
     if (keys.all().contains(ask.key)) return fail(Code::already_exists, "this key is in use");
     ChangeKeysOp op;
     bus::KeyInfo used = **guest;
@@ -259,7 +262,6 @@ Task<bus::BeginKeys::Reply> KeyService::init(bus::BeginKeys, bus::Caller caller)
   if (std::exchange(beginning_, true)) co_await fail(Code::unavailable, "the first keys are being created");
   const ScopeExit begun([this] { beginning_ = false; });
   if (!settings_.make_admin) co_await fail(Code::refused, "this master keeps no keys");
-  co_await journal_.may_write(ChangeKeysOp());  // check before any key file is written
   const bus::Address address = directory_.address();
   const bus::AdminKey admin = co_await settings_.make_admin(cluster_, {{address, settings_.keys->own().key}});
   co_await directory_.keep_first();

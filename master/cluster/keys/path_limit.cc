@@ -25,8 +25,10 @@ Result<> check_own_snapshot(const Namespace& names, const bus::Identity& who, st
   const Snapshots::Origin* origin = is_own_name(snapshot) ? origin_of(names, snapshot) : nullptr;
   if (origin != nullptr && is_in(who.path, origin->path)) return {};
   if (origin == nullptr && is_own_name(snapshot)) return fail(Code::not_found, "there is no snapshot {}", snapshot);
-  return fail(Code::not_allowed, "snapshot {}: the key of {} is only for snapshots of {} whose names begin with '{}'",
-              snapshot, who.name, who.path, kOwnSnapshotPrefix);
+  return with_advice(
+      bus::kOutsideScopeAdvice,
+      fail(Code::not_allowed, "snapshot {}: the key of {} is only for snapshots of {} whose names begin with '{}'",
+           snapshot, who.name, who.path, kOwnSnapshotPrefix));
 }
 
 // The name of the snapshot that contains the path; empty if it is not below /.snapshots.
@@ -68,8 +70,8 @@ Result<> check_inside(const Namespace& names, const bus::Caller& caller, const b
     if (!directory) return fail(Error(directory.error()));
   }
   const auto outside = [&who](std::string_view what) {
-    return fail(Code::not_allowed, "{}: the key of {} is only for what is in {}", what.empty() ? "/" : what, who.name,
-                who.path);
+    return with_advice(bus::kOutsideScopeAdvice, fail(Code::not_allowed, "{}: the key of {} is only for what is in {}",
+                                                      what.empty() ? "/" : what, who.name, who.path));
   };
   // A copy may wait before it resolves its source, and by then the snapshot's name may belong to another key.
   const bool copies = !places.below.empty() || places.snapshot;

@@ -18,7 +18,7 @@ Result<AllocateChunkOp> ChunkPlacer::plan(InodeId file, std::uint32_t index) {
   if (members.size() < needed) return fail(no_place(needed, members.size()));
   streams_.note_placed(file, index, members, now());
   for (ServerId member : members) servers_.placed(member);
-  return AllocateChunkOp{file, index, next_handle(), members, members.front(), state_.has_level(kLevelOfSharedCommits)};
+  return AllocateChunkOp{file, index, next_handle(), members, members.front(), true};
 }
 
 Task<> ChunkPlacer::allocate(AllocateChunkOp op) {
@@ -38,7 +38,7 @@ Error ChunkPlacer::no_place(std::size_t needed, std::size_t found) const {
   for (const auto& [id, known] : state_.servers()) {
     const Server* server = servers_.find(id);
     if (server == nullptr || !servers_.up(id, now()) || server->fits_on_a_disk(settings_.room)) continue;
-    error.why.push_back({fmt::format("server {} at {}", id, known.control), "no_space: its disks are full"});
+    error.why.push_back({fmt::format("server {} at {}", id, known.control), "its disks are full", Code::no_space});
   }
   error.message = fmt::format(
       "a new chunk needs {} servers with free space: {} of {} known servers are up, {} have space, {} are full", needed,

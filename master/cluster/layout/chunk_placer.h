@@ -79,9 +79,7 @@ class ChunkPlacer {
 
  private:
   Instant now() const { return endpoint_.executor().now(); }
-  ChunkHandle last_reserved() const {
-    return {state_.last_handle().value + (state_.has_level(kLevelOfSharedCommits) ? kHandlesAhead : 0)};
-  }
+  ChunkHandle last_reserved() const { return {state_.last_handle().value + kHandlesAhead}; }
   // Impaired servers, and those whose reserve is in use, are taken only until the chunk has `needed` members, or two.
   std::vector<ServerId> choose(const std::vector<ServerId>& present, std::size_t copies,
                                const std::vector<ServerId>& avoid, std::size_t needed,

@@ -179,9 +179,6 @@ Task<> CopyOnWrite::copy_and_replace(Place place, ChunkHandle shared, std::optio
   if (together && (is_being_copied(file) || std::ranges::any_of(sharers, is_being_copied))) co_return;
   const bool leads = std::ranges::find(members, chunk->configuration.primary) != members.end();
   const ServerId primary = leads ? chunk->configuration.primary : members.front();
-  // Before this level, MovePackedOp would drop their further chunks. They move in a later round.
-  if (!state_.has_level(kLevelOfRepacking))
-    std::erase_if(sharers, [this](InodeId sharer) { return state_.chunks().end(sharer) > 1; });
   ReplaceChunkOp op{file, index, shared, frozen, handle, std::move(members), primary};
   OpBody body = sharers.empty() ? OpBody(op) : OpBody(MovePackedOp{op, std::move(sharers)});
   if (together && !together->parts.empty()) body = RepackOp{op, std::string(kOpenPackName), together->parts};
@@ -204,7 +201,7 @@ bus::CopyChunk CopyOnWrite::copy_request(Place place, const std::optional<Togeth
     ask.part = true;
     ask.offset = part->offset;
     ask.size = part->size;
-  } else if (state_.level() >= kLevelOfOrigins && !MUTANT("origin_not_recorded")) {
+  } else if (!MUTANT("origin_not_recorded")) {
     ask.inode = file;
     ask.index = index;
   }
@@ -247,8 +244,8 @@ Task<std::vector<ServerId>> CopyOnWrite::copy_on_members(Chunk chunk, bus::CopyC
     const auto& answer = copying->answers[i];
     if (!answer || !*answer) {
       codes.insert(answer ? answer->error().code : Code::deadline);
-      error.why.push_back(
-          {fmt::format("server {}", server), answer ? answer->error().text() : "it has not answered yet"});
+      const std::string name = fmt::format("server {}", server);
+      error.why.push_back(answer ? answer->error().as_reason(name) : Reason{name, "it has not answered yet"});
       continue;
     }
     if (first == nullptr) first = &**answer;
@@ -271,7 +268,7 @@ Task<std::vector<ServerId>> CopyOnWrite::copy_on_members(Chunk chunk, bus::CopyC
   if (codes.contains(Code::stale_version)) error.code = Code::stale_version;
   if (codes.contains(Code::conflict)) error.code = Code::conflict;  // the handle cannot be used there any more
   if (codes == std::set{Code::no_space} || all_read_only) error.code = *codes.begin();
-  if (!error.why.empty()) error.message += ": " + error.why.front().server + ": " + error.why.front().reason;
+  if (!error.why.empty()) error.message += ": " + error.why.front().server + ": " + error.why.front().text();
   co_return fail(std::move(error));
 }
 
@@ -285,9 +282,6 @@ Task<> CopyOnWrite::copy_on_member(std::shared_ptr<Copying> copying, std::size_t
     bus::Peer peer = bus::Peer::on(known->route);
     answer = co_await endpoint_.call(std::move(peer), std::move(ask), options).outcome();
   }
-  // An older server copies all of the chunk. Its copy is of no use.
-  if (answer && (copying->ask.part || !copying->ask.parts.empty()) && answer->length != copying->ask.size)
-    answer = fail(Code::unavailable, "it cannot copy a part of a chunk: it needs a newer program");
   copying->answers[member] = std::move(answer);
   if (copying->all()) copying->enough.set({});
 }

@@ -39,13 +39,11 @@ Task<std::uint64_t> FileSyncer::ask_primary(ChunkHandle handle) {
   const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
   if (!chunk || primary == nullptr) co_return fail(Code::unavailable, "it has no primary");
   const bus::Peer peer = bus::Peer::on(primary->route);
-  if (!MUTANT("size_logged_before_sync")) {
-    const bus::SyncChunk ask{handle, chunk->configuration.version};
-    Result<bus::SyncChunk::Reply> synced = co_await endpoint_.call(peer, ask).outcome();
-    if (synced || synced.error().code != Code::not_allowed) co_return (co_await std::move(synced)).length;
+  if (MUTANT("size_logged_before_sync")) {
+    const bus::ChunkLength ask{handle, chunk->configuration.version};
+    co_return (co_await endpoint_.call(peer, ask)).length;
   }
-  // Up to 0.4.0, chunkservers accept a sync only from clients.
-  const bus::ChunkLength ask{handle, chunk->configuration.version};
+  const bus::SyncChunk ask{handle, chunk->configuration.version};
   co_return (co_await endpoint_.call(peer, ask)).length;
 }
 

@@ -50,10 +50,10 @@ void LayoutService::serve() {
 
 Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRead ask, bus::Caller caller) {
   const std::uint32_t count = std::min(ask.count, kPageMax);
-  // An older client takes a special file for an empty one.
+  // A client that does not know special files takes such a file for an empty one.
   if (const Inode* found = state_.names().inode(ask.inode); found != nullptr && found->special != Special::none)
     co_return bus::LocateForRead::Reply{};
-  // An older client would read from the beginning of the pack.
+  // A client that does not know packs would read from the beginning of the pack.
   if (!ask.packs && state_.chunks().part(ask.inode)) (void)co_await layout_.copies.own_chunk(ask.inode, 0);
   if (is_cutting_sealed_chunk(state_, ask.inode)) (void)co_await layout_.truncation.conclude(ask.inode).outcome();
   co_await layout_.copies.wait_until_readable(ask.inode, ask.first, count);
@@ -341,7 +341,7 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
   bus::Truncate cut{{}, ask.size};
   co_await state_.mounts().check_holder(ask.holder);
   co_await before_truncation(ask.inode, ask.size);
-  const Truncation::Target target{ask.inode, ask.nameless && state_.has_level(kLevelOfMounts), ask.holder, ask.copy};
+  const Truncation::Target target{ask.inode, ask.nameless, ask.holder, ask.copy};
   bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), caller, target);
   info.path = path_for_caller(state_.names(), ask.inode, caller);
   info = co_await after_truncation(std::move(info));
@@ -523,7 +523,6 @@ Task<bool> LayoutService::try_to_pad(InodeId file, int round, Version* failed) {
                              layout_.truncation.next_number(round)};
   bus::Peer peer = bus::Peer::on(primary->route);
   Result<bus::Done> done = co_await endpoint_.call(std::move(peer), ask).outcome();
-  if (!done && done.error().code == Code::unknown_kind) co_return true;  // an older server cannot pad
   *failed = done ? Version{} : ask.version;
   if (!done)
     co_await fail(Code::unavailable, "chunk {} cannot be padded to the size of its file: {}", handle,

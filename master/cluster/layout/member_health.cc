@@ -6,6 +6,7 @@
 #include "base/map_lookup.h"
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "master/cluster/servers/maintenance.h"
 
 namespace gfs::master {
 
@@ -27,7 +28,7 @@ Situation MemberHealth::situation(ChunkHandle handle, const Chunk& chunk) {
   situation.lone = configuration.lone;
   situation.salvage = configuration.salvage;
   recall_dropped(handle, configuration, situation);
-  situation.waited = !wait_for_absent(handle, situation);
+  situation.waited = !wait_for_absent(handle, configuration, situation);
   return situation;
 }
 
@@ -141,9 +142,9 @@ MemberStatus MemberHealth::status(ServerId server, ChunkHandle handle, const Con
   status.leaving = state_.directives().drains(server) || (leaving != leaving_.end() && leaving->second == server);
   if (servers_.overdue(server, now())) {
     status.standing = Standing::away;
-    status.why =
-        fmt::format("{}: {}", servers_.state(server, now()),
-                    servers_.unreachable(server, now()) ? "no other node can reach it" : "no heartbeat in time");
+    const char* why = servers_.unreachable(server, now()) ? "no other node can reach it" : "no heartbeat in time";
+    if (servers_.has_other_version(server, now())) why = "it runs another version of gfs";
+    status.why = fmt::format("{}: {}", servers_.state(server, now()), why);
     return status;
   }
   if (keeps_failing(server, handle)) {
@@ -238,7 +239,7 @@ void MemberHealth::recall_in_doubt(ChunkHandle handle, const Configuration& conf
   situation.renew = true;
 }
 
-bool MemberHealth::wait_for_absent(ChunkHandle handle, const Situation& situation) {
+bool MemberHealth::wait_for_absent(ChunkHandle handle, const Configuration& configuration, const Situation& situation) {
   bool away = situation.absent, doubtful = false, better = situation.unwritten || situation.salvage;
   for (const MemberStatus& member : situation.members) {
     if (!member.counts) continue;
@@ -249,6 +250,13 @@ bool MemberHealth::wait_for_absent(ChunkHandle handle, const Situation& situatio
   if (better || !doubtful || !away) {
     in_doubt_.erase(handle);
     return false;
+  }
+  // A server that is refused for its version has its replica, so `salvage_after` does not run.
+  const auto is_refused = [this](ServerId server) { return awaits_upgrade(state_, servers_, server, now()); };
+  if (std::ranges::any_of(configuration.members, is_refused) ||
+      (situation.absent && std::ranges::any_of(configuration.settled_members, is_refused))) {
+    in_doubt_.erase(handle);
+    return true;
   }
   const Instant since = in_doubt_.try_emplace(handle, now()).first->second;
   if (now() - since < settings_.salvage_after && !MUTANT("salvage_at_once")) return true;

@@ -81,7 +81,7 @@ class MemberHealth {
   MemberStatus status(ServerId server, ChunkHandle handle, const Configuration& configuration) const;
   void recall_dropped(ChunkHandle handle, const Configuration& configuration, Situation& situation) const;
   void recall_in_doubt(ChunkHandle handle, const Configuration& configuration, Situation& situation) const;
-  bool wait_for_absent(ChunkHandle handle, const Situation& situation);
+  bool wait_for_absent(ChunkHandle handle, const Configuration& configuration, const Situation& situation);
 
   // Set once.
   const MasterState& state_;

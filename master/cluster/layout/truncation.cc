@@ -107,7 +107,7 @@ Result<> Truncation::find_file(Request& request, Round& round) const {
     }
   }
   round.has_moved = request.has_left_path(state_);
-  if (round.has_moved && !is_repeat && (request.ask.size == 0 || state_.level() < kLevelOfMounts))
+  if (round.has_moved && !is_repeat && request.ask.size == 0)
     return fail(Code::replica_failed, "{} was renamed or replaced while it was being truncated", request.ask.path);
   if (round.has_moved) round.op.path.clear();
   round.file = target.nameless   ? target.inode
@@ -269,12 +269,12 @@ Task<> Truncation::note_cut(NoteCutOp op, bool by_path) {
   const UnfinishedCuts::Cut* noted = state_.cuts().find(op.inode);
   if (file == nullptr || (op.size >= file->size && !by_path) || (noted != nullptr && noted->chunk == op.chunk))
     co_return;
-  if (state_.level() >= kLevelOfNotedCuts && !MUTANT("cut_not_noted")) (void)co_await journal_.commit(op);
+  if (!MUTANT("cut_not_noted")) (void)co_await journal_.commit(op);
 }
 
 std::int64_t Truncation::ctime_of_cut(InodeId file) const {
   const Inode* inode = state_.names().inode(file);
-  if (inode == nullptr || state_.level() < kLevelOfOrigins || MUTANT("truncation_not_recorded")) return 0;
+  if (inode == nullptr || MUTANT("truncation_not_recorded")) return 0;
   const UnfinishedCuts::Cut* noted = state_.cuts().find(file);
   return std::max<std::int64_t>(inode->ctime_ns, noted != nullptr ? noted->ctime_ns : 1);
 }

@@ -52,6 +52,12 @@ Task<> check_no_quorum(bus::Endpoint& endpoint, const MasterState& state, Master
   const std::vector<Result<bus::Hello::Reply>> answers = co_await all_of(std::move(questions));
   const auto running = static_cast<std::size_t>(std::ranges::count_if(answers, [](const auto& one) { return !!one; }));
   for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (!answers[i] && answers[i].error().cause == Cause::other_protocol) {
+      co_await fail(recovery_error(
+          "--recover-alone: the master at {} is running another version of gfs, so the group is not lost; nothing was "
+          "changed. Run the same version on all masters, and start this one without --recover-alone",
+          voters[i]));
+    }
     if (!answers[i] || (answers[i]->term == 0 && 2 * (running + 1) <= voters.size() + 1)) continue;
     co_await fail(recovery_error(
         "--recover-alone: the master at {} is running, so the group is not lost; nothing was changed. Start "

@@ -4,7 +4,6 @@
 
 #include "base/encoding/crc32c.h"
 #include "base/log.h"
-#include "base/map_lookup.h"
 #include "base/runtime/chores.h"
 #include "base/scope_exit.h"
 #include "bus/address.h"
@@ -17,8 +16,6 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kMemberCheckInterval = 200ms;
-constexpr Duration kVersionCheckInterval = 2s;
-constexpr std::size_t kProgramNameMax = 64;
 constexpr Duration kTransferTime = 2s;
 constexpr Duration kChangeTime = 2s;  // how long a removal waits for another change
 constexpr Duration kChangePoll = 10ms;
@@ -59,7 +56,6 @@ Task<> MastersService::change(std::vector<bus::MasterInfo> masters, OpHeader req
   changing_ = true;
   const ScopeExit changed([this] { changing_ = false; });
   SetMastersOp op{std::move(masters)};
-  co_await journal_.may_write(op);  // before the directory is marked
   if (group_.raft().alone()) {
     // The new member starts from this checkpoint.
     const Checkpointer::Written written = co_await checkpointer_.now();
@@ -141,10 +137,9 @@ Task<> MastersService::run() {
   while (true) {
     co_await sleep_for_chore(endpoint_->executor(), kMemberCheckInterval);
     if (state_.masters().empty() || changing_) continue;
-    const MasterId ready = co_await find_learner_to_promote();
-    if (changing_) continue;
     std::vector<bus::MasterInfo> all = masters();
-    const auto learner = std::ranges::find(all, ready, &bus::MasterInfo::id);
+    const auto learner = std::ranges::find_if(
+        all, [this](const bus::MasterInfo& one) { return one.learner && group_.followers().caught_up(one.id); });
     const bus::Address promoted = learner == all.end() ? bus::Address() : learner->address;
     if (learner != all.end()) learner->learner = false;
     if (all == state_.masters()) continue;
@@ -153,40 +148,6 @@ Task<> MastersService::run() {
       log::info("master_votes", {{"address", promoted}, {"voters", group_.raft().members().voters.size()}});
   }
 }
-
-// An older master can catch up until it meets an op that it does not know, so its progress does not prove its version.
-Task<MasterId> MastersService::find_learner_to_promote() {
-  for (const bus::MasterInfo& one : masters()) {
-    if (!one.learner || !group_.followers().caught_up(one.id) || too_old_.contains(one.id)) continue;
-    if (co_await can_read_log(one)) co_return one.id;
-  }
-  co_return MasterId();
-}
-
-Task<bool> MastersService::can_read_log(bus::MasterInfo master) {
-  const bus::Hello ask{endpoint_->program()};
-  const bus::CallOptions options{kVersionCheckInterval};
-  const Result<bus::Hello::Reply> said =
-      co_await endpoint_->call(bus::Peer::at(master.address), ask, options).outcome();
-  if (!said) co_return false;
-  too_old_.erase(master.id);
-  if (said->level < state_.level()) too_old_[master.id] = said->program.substr(0, kProgramNameMax);
-  co_return said->level >= state_.level();
-}
-
-Task<> MastersService::check_versions() {
-  while (true) {
-    co_await sleep_for_chore(endpoint_->executor(), kVersionCheckInterval);
-    std::erase_if(too_old_, [this](const auto& one) { return !group_.raft().members().has(one.first); });
-    if (too_old_.empty() && !group_.followers().any_lagging()) continue;
-    for (const bus::MasterInfo& one : masters()) {
-      const bool is_suspect = too_old_.contains(one.id) || !group_.followers().caught_up(one.id);
-      if (is_suspect && one.id != group_.raft().self()) (void)co_await can_read_log(one);
-    }
-  }
-}
-
-std::string MastersService::too_old(MasterId master) const { return find_or(too_old_, master); }
 
 Task<bus::ListMasters::Reply> MastersService::list(bus::ListMasters, bus::Caller) {
   const raft::Raft& raft = group_.raft();

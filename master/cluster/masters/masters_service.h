@@ -37,14 +37,8 @@ class MastersService {
   // Checks that the caller's key is valid for a joining master. `before` is the member that it replaces, or empty.
   using CheckKey = std::function<Task<>(bus::Caller, std::string node, bus::Address, std::string before)>;
   void on_joining(CheckKey check) { check_key_ = std::move(check); }
-  // Promotes learners that have caught up and are new enough, and logs the new addresses of masters that have moved.
+  // Promotes learners that have caught up, and logs the new addresses of masters that have moved.
   Task<> run();
-
-  // Asks the masters that do not keep up for their versions. Runs until it is cancelled.
-  Task<> check_versions();
-  // The program of a master that cannot read this log, such as "gfs-master 0.5.0"; otherwise empty.
-  std::string too_old(MasterId master) const;
-  bool any_too_old() const { return !too_old_.empty(); }
 
   // Explains why stopping these machines would cost the group its quorum. Returns an empty string if it would not.
   std::string needs(const std::set<std::string>& hosts) const;
@@ -59,10 +53,6 @@ class MastersService {
   // Returns the current members. A single master is a group of one.
   std::vector<bus::MasterInfo> masters() const;
   Result<bus::MasterInfo> find(const std::string& text) const;
-  // Returns the id 0 if there is none.
-  Task<MasterId> find_learner_to_promote();
-  // Asks the master, and remembers the answer for too_old(). Returns false if it does not answer.
-  Task<bool> can_read_log(bus::MasterInfo master);
   bus::JoinMasters::Reply answer() const;
   // Checks that a new master may replace `before`. refused is permanent; conflict and unavailable are temporary.
   Result<> check_replaced(MasterId before) const;
@@ -78,7 +68,6 @@ class MastersService {
   Checkpointer& checkpointer_;
   RaftDriver& group_;
   const std::function<Task<>(std::uint64_t)> leave_alone_;
-  std::map<MasterId, std::string> too_old_;
   bus::Endpoint* endpoint_ = nullptr;
   CheckKey check_key_;
   bool changing_ = false;

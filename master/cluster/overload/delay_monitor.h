@@ -1,7 +1,7 @@
 // DelayMonitor: acts on the chunks whose writers are waiting, as their primaries report them in heartbeats.
 //
 //   a member is down or impaired   the chunk continues without it, before any writer has timed out
-//   the writes advance             the chunk is busy, so timeouts of older clients do not reconfigure it
+//   the writes advance             the chunk is busy, so timeouts of simple clients do not reconfigure it
 //   they wait for the network      the members' links may be tested
 //
 // Owned by Leadership; lives on its loop.

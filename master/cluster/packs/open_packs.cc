@@ -44,7 +44,6 @@ void OpenPacks::serve() {
 }
 
 Task<bus::OpenPack::Reply> OpenPacks::open(bus::OpenPack ask, bus::Caller caller) {
-  co_await journal_.may_write(StoreFileOp{});
   if (ask.file.value != 0) {
     ask.path = co_await path_for(ask.file, caller);
     ask.replicas = state_.names().inode(ask.file)->replicas;
@@ -179,7 +178,6 @@ bool OpenPacks::may_store(const bus::StoreFile& ask, const bus::Caller& caller) 
 
 Task<> OpenPacks::begin(Lane lane, std::string path) {
   if (packs_.size() >= kPacksMax) co_await fail(Code::overloaded, "{} packs are in use", kPacksMax);
-  co_await check_servers_copy_parts(servers_);
   const std::size_t servers_up = servers_.count_up(now());
   if (servers_up < lane.scope.minimum)
     co_await fail(Code::not_enough_servers, "{} servers are up, and {} are needed", servers_up, lane.scope.minimum);

@@ -86,7 +86,7 @@ std::uint32_t PackCompactor::sparse_quarters(const std::vector<ServerId>& member
   std::uint32_t quarters = 1;
   for (const ServerId member : members) {
     const Server* server = servers_.find(member);
-    if (server != nullptr && servers_.up(member, executor_.now()) && state_.has_level(kLevelOfRepacking))
+    if (server != nullptr && servers_.up(member, executor_.now()))
       quarters = std::max(quarters, sparse_quarters_on(server->space.space()));
   }
   return quarters;
@@ -138,8 +138,7 @@ Task<> PackCompactor::maintain(ChunkHandle handle, Examined found) {
   std::optional<Chunk> chunk = current();
   const std::uint64_t length = chunk ? length_of(handle, *chunk) : 0;
   if (length == 0 || found.files.size() + 1 != found.references) co_return;
-  const PackRules rules{sparse_quarters(chunk->configuration.members), state_.has_level(kLevelOfRepacking)};
-  PackPlan plan = plan_pack(found.files, length, rules);
+  PackPlan plan = plan_pack(found.files, length, sparse_quarters(chunk->configuration.members));
   Settled settled{.sparse_quarters = static_cast<std::uint32_t>((plan.used * 4 - 1) / length),
                   .dead = length - std::min(length, plan.used)};
   for (std::vector<RepackOp::Part>& parts : plan.moves) {
@@ -149,7 +148,7 @@ Task<> PackCompactor::maintain(ChunkHandle handle, Examined found) {
   }
   chunk = current();
   if (!chunk || plan.goal == 0) co_return;
-  if (chunk->goal != plan.goal && state_.has_level(SetPackGoalOp::traits.level)) {
+  if (chunk->goal != plan.goal) {
     const SetPackGoalOp op{found.pack, plan.goal};
     (void)co_await journal_.commit(op);
   }
@@ -163,10 +162,9 @@ Task<> PackCompactor::move_out(ChunkHandle pack, std::vector<RepackOp::Part> par
     PROBE("files were moved into a new pack");
     co_return co_await layout_.copies.repack(pack, std::move(parts));
   }
-  const std::size_t together = state_.has_level(MovePackedOp::traits.level) ? kSharersMax : 1;
   const std::span<const InodeId> all(parts.front().files);
-  for (std::size_t first = 0; first < all.size(); first += together) {
-    const std::span<const InodeId> some = all.subspan(first, std::min(together, all.size() - first));
+  for (std::size_t first = 0; first < all.size(); first += kSharersMax) {
+    const std::span<const InodeId> some = all.subspan(first, std::min(kSharersMax, all.size() - first));
     std::vector<InodeId> group(some.begin(), some.end());
     co_await layout_.copies.move_out(std::move(group));
   }

@@ -40,7 +40,7 @@ class PackCompactor {
 
   struct Settled {
     std::uint64_t references = 0;
-    std::uint32_t sparse_quarters = 0;  // the highest PackRules::sparse_quarters that would leave it alone
+    std::uint32_t sparse_quarters = 0;  // the highest `sparse_quarters` of plan_pack() that would leave it alone
     std::uint64_t dead = 0;
   };
 

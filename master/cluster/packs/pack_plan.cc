@@ -16,12 +16,12 @@ struct PartSharers {
   std::uint32_t replicas = 0;
 };
 
-// A new pack is shorter than the old one, so that the whole copy of an older server is never taken for it.
-void add_moves(std::vector<RepackOp::Part> parts, std::uint64_t length, bool may_repack, PackPlan& plan) {
+// A new pack is shorter than the old one.
+void add_moves(std::vector<RepackOp::Part> parts, std::uint64_t length, PackPlan& plan) {
   std::size_t files = 0;
   std::uint64_t bytes = 0;
   for (RepackOp::Part& part : parts) {
-    if (files == 0 || !may_repack || files + part.files.size() > kRepackedFilesMax || bytes + part.size >= length) {
+    if (files == 0 || files + part.files.size() > kRepackedFilesMax || bytes + part.size >= length) {
       plan.moves.emplace_back();
       files = bytes = 0;
     }
@@ -38,7 +38,7 @@ std::uint32_t sparse_quarters_on(const FreeSpace& disk) {
   return disk.due_from_quarantine() > 0 ? 2 : 1;
 }
 
-PackPlan plan_pack(const std::vector<PackedFile>& files, std::uint64_t length, PackRules rules) {
+PackPlan plan_pack(const std::vector<PackedFile>& files, std::uint64_t length, std::uint32_t sparse_quarters) {
   PackPlan plan;
   std::map<std::pair<std::uint64_t, std::uint64_t>, PartSharers> parts;
   for (const PackedFile& file : files) {
@@ -50,10 +50,10 @@ PackPlan plan_pack(const std::vector<PackedFile>& files, std::uint64_t length, P
   }
   std::map<std::uint32_t, std::vector<RepackOp::Part>> by_replicas;
   for (auto& [place, sharers] : parts) by_replicas[sharers.replicas].push_back(std::move(sharers.part));
-  if (plan.used * 4 > length * (rules.may_repack ? rules.sparse_quarters : 1))
+  if (plan.used * 4 > length * sparse_quarters)
     plan.goal = std::ranges::max_element(by_replicas, {}, [](const auto& one) { return one.second.size(); })->first;
   for (auto& [replicas, some] : by_replicas) {
-    if (replicas != plan.goal) add_moves(std::move(some), length, rules.may_repack, plan);
+    if (replicas != plan.goal) add_moves(std::move(some), length, plan);
   }
   return plan;
 }

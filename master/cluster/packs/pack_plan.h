@@ -22,11 +22,6 @@ struct PackedFile {
   std::uint32_t replicas = 0;
 };
 
-struct PackRules {
-  std::uint32_t sparse_quarters = 1;  // a pack with at most so many quarters in use is emptied
-  bool may_repack = false;            // otherwise each part gets a chunk of its own
-};
-
 struct PackPlan {
   // Each entry becomes a new pack, or an ordinary chunk if it has one part.
   std::vector<std::vector<RepackOp::Part>> moves;
@@ -34,9 +29,9 @@ struct PackPlan {
   std::uint64_t used = 0;  // bytes that files have, before any move
 };
 
-// PackRules::sparse_quarters for a pack on such a disk.
+// A pack on such a disk is emptied if at most this many quarters of it are in use.
 std::uint32_t sparse_quarters_on(const FreeSpace& disk);
 // `files`: all files that have a part of the pack. `length`: of the pack's chunk.
-PackPlan plan_pack(const std::vector<PackedFile>& files, std::uint64_t length, PackRules rules);
+PackPlan plan_pack(const std::vector<PackedFile>& files, std::uint64_t length, std::uint32_t sparse_quarters);
 
 }  // namespace gfs::master

@@ -18,7 +18,6 @@ Result<> PackService::check(const bus::FinishPack& ask) const {
   if (ask.files.empty() || ask.files.size() > bus::FinishPack::kFilesMax)
     return fail(Code::invalid_argument, "{} files: from 1 to {} can be named at once", ask.files.size(),
                 bus::FinishPack::kFilesMax);
-  if (Result<> able = check_servers_copy_parts(servers_); !able) return able;
   const Inode* pack = state_.names().inode(ask.inode);
   if (pack != nullptr && pack->chunks > 1)
     return fail(Code::invalid_argument, "pack {} has {} chunks: only one is possible", ask.inode, pack->chunks);
@@ -64,14 +63,6 @@ Task<bus::FinishPack::Reply> PackService::finish(bus::FinishPack ask, bus::Calle
                                      static_cast<std::uint16_t>(done.file_error), done.text};
   }
   co_return fail(Code::unavailable, "the chunk of pack {} keeps changing", ask.inode);
-}
-
-Result<> check_servers_copy_parts(const ServerTable& servers) {
-  for (const auto& [id, server] : servers.all()) {
-    if (server.registered() && !server.copies_parts)
-      return fail(Code::unavailable, "server {} is too old to take a file out of a pack: update it", id);
-  }
-  return {};
 }
 
 }  // namespace gfs::master

@@ -45,7 +45,4 @@ class PackService {
   bus::Endpoint* endpoint_ = nullptr;
 };
 
-// unavailable: a server is too old to copy a file out of a pack.
-Result<> check_servers_copy_parts(const ServerTable& servers);
-
 }  // namespace gfs::master

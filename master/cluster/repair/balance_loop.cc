@@ -79,6 +79,7 @@ std::string BalanceLoop::why_not() const {
   if (rules.balance == 0) return "an operator stopped it";
   if (rules.paused == 1) return "an operator paused repair";
   if (repair_.clock().mass()) return repair_.clock().mass()->why;
+  if (servers_.any_other_version(now())) return "a server runs another version of gfs";
   if (repair_.copies()) return "chunks are repaired first";
   return {};
 }

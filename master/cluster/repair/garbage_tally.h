@@ -46,7 +46,7 @@ class GarbageTally {
   using Dropped = std::vector<std::pair<ChunkHandle, std::uint64_t>>;  // with the expected lengths
   struct Tally {
     SessionId session;
-    std::int64_t in_heartbeat = -1, in_planner = -1;  // collected bytes; -1: the server does not count them
+    std::int64_t in_heartbeat = -1, in_planner = -1;  // collected bytes; -1: the server has not told yet
     Dropped unannounced;
     bool is_announcing = false;
     bool is_listed = false;

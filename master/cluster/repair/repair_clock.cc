@@ -6,6 +6,8 @@
 #include <set>
 #include <string_view>
 
+#include "master/cluster/servers/maintenance.h"
+
 namespace gfs::master {
 
 namespace {
@@ -44,12 +46,13 @@ void RepairClock::look(const MasterState& state, const ServerTable& servers, Ins
   for (const auto& [id, server] : servers.all()) {
     const bool gone = servers.gone(id, now);
     if (!gone && !servers.overdue(id, now)) continue;
-    const Directive directive = state.directives().find(id, wall);
-    if (directive.mark == bus::ServerMark::maint) {
-      awaited_.push_back({id, now + std::chrono::milliseconds(directive.until - wall), "is in maintenance", gone});
+    if (const std::optional<Instant> end = maintenance_end(state, servers, id, now, wall)) {
+      const bool is_refused = servers.has_other_version(id, now);
+      const char* why = is_refused ? "runs another version of gfs" : "is in maintenance";
+      awaited_.push_back({id, *end, why, gone || is_refused});
       continue;
     }
-    if (directive.mark == bus::ServerMark::drain || successors.replaced(id)) continue;
+    if (state.directives().drains(id) || successors.replaced(id)) continue;
     const Instant lost = server.heard + (server.left ? Duration::zero() : servers.clocks().lost_after);
     const Instant until = lost + (server.left ? rules_.repair_after_leaving : rules_.repair_after);
     const char* why = server.left ? "was stopped cleanly" : gone ? "was lost just now" : "is silent";

@@ -4,12 +4,13 @@
 //   silent             the same, as if the server was lost: writers may have gone on without it already
 //   stopped cleanly    repair_after_leaving: a restart, an update
 //   marked maint       until the mark ends
+//   another version    while it is refused, and for repair_after_leaving after that: its upgrade
 //   drains             not at all: it is to go
 //   replaced           not at all: another server is up at its address
 //   very many at once  mass_pause after the last loss: a switch, a rack's power; copies would not help, and cost much
 //
 // Membership follows another clock (loss_detector.h): a lost server leaves the chunks that are written at once, so
-// that writers go on. A chunk with a single sound member that the master hears never waits.
+// that writers go on. A chunk with a single sound member that the master hears does not wait for this clock.
 //
 // Owned by RepairPlanner. look() is called once a tick, so that asking is cheap.
 #pragma once
@@ -53,7 +54,7 @@ class RepairClock {
     ServerId server;
     Instant until{};
     const char* why;
-    bool gone = false;  // lost, not only silent
+    bool gone = false;  // lost or refused, not only silent
   };
 
   const Rules rules_;

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "master/cluster/repair/space_census.h"
+#include "master/cluster/servers/maintenance.h"
 
 namespace gfs::master {
 
@@ -25,8 +26,9 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
   Need need;
   const bool drains = state_.directives().any_drains();
   bool settle = configuration.salvage || !configuration.joining.empty();
-  std::size_t damaged = 0, damaged_staying = 0, lost = 0;
+  std::size_t damaged = 0, damaged_staying = 0, lost = 0, refused = 0;
   for (ServerId server : configuration.members) {
+    if (!configuration.joins(server) && awaits_upgrade(state_, servers_, server, now)) ++refused;
     if (servers_.gone(server, now)) {
       ++lost;
       settle = settle || !state_.servers().contains(server) || state_.directives().drains(server);
@@ -53,6 +55,7 @@ std::optional<RepairPlanner::Need> RepairPlanner::examine(ChunkHandle handle, co
         break;
     }
   }
+  need.awaits_upgrade = refused > 0 && need.heard + refused >= chunk.goal;
   need.only_drains = need.heard >= chunk.goal && need.staying < need.sound;
   // If no member is sound, all damaged ones stay and are copied.
   const bool as_it_is = damaged > 0 && need.sound == 0 && configuration.settled == configuration.version;
@@ -105,6 +108,7 @@ RepairPlanner::Targets RepairPlanner::targets(ChunkHandle handle, const Chunk& c
 
 std::optional<RepairClock::Wait> RepairPlanner::wait(ChunkHandle handle, const Need& need) const {
   if (state_.directives().repair().paused == 1) return RepairClock::Wait{{}, "repair is paused by an operator"};
+  if (need.awaits_upgrade) return RepairClock::Wait{{}, "a member runs another version of gfs"};
   if (need.lacks_room) return RepairClock::Wait{{}, std::string(kLacksRoom)};
   if (need.awaits_member) return RepairClock::Wait{{}, "a member is away, and no other server can take a replica"};
   return clock_.wait(servers_, handle, need.heard);

@@ -8,6 +8,9 @@
 //
 // A copy also waits while it would use a server's reserve (space_account.h), unless the chunk has a single replica.
 //
+// A chunk that lacks only members that are refused for their version waits even with a single replica: those servers
+// run and have the data, and an upgrade refuses all but two machines for a moment.
+//
 // Until then a lost server stays a member, so its return costs nothing for the chunks that nobody has written to.
 //
 // Each tick looks at a piece of the chunk table, so that its cost does not grow with the table. After servers were lost
@@ -80,12 +83,13 @@ class RepairPlanner {
 
   struct Need {
     Action action = Action::settle;
-    std::size_t sound = 0;       // members that count and are available
-    std::size_t staying = 0;     // those of them that do not drain
-    std::size_t heard = 0;       // those of them that the master hears
-    bool only_drains = false;    // it has all its replicas, but one of their servers drains
-    bool awaits_member = false;  // a member is lost, and no other server can take its place
-    bool lacks_room = false;     // one could, if it had more space
+    std::size_t sound = 0;        // members that count and are available
+    std::size_t staying = 0;      // those of them that do not drain
+    std::size_t heard = 0;        // those of them that the master hears
+    bool only_drains = false;     // it has all its replicas, but one of their servers drains
+    bool awaits_member = false;   // a member is lost, and no other server can take its place
+    bool lacks_room = false;      // one could, if it had more space
+    bool awaits_upgrade = false;  // it lacks only members that are refused for their version
   };
   // What this chunk needs. Nothing: it needs no repair.
   std::optional<Need> examine(ChunkHandle handle, const Chunk& chunk, Instant now) const;

@@ -118,7 +118,6 @@ Task<bus::ReadPositions::Reply> ReplicaComparison::call(ServerId server, bus::Re
     bus::Peer peer = bus::Peer::on(servers_.find(server)->route);
     answer = co_await endpoint_.call(std::move(peer), std::move(ask)).outcome();
   }
-  if (!answer && answer.error().code == Code::unknown_kind) answer.emplace();
   if (!answer) sessions_.erase(server);  // its chunks are compared again when it is back, or lost
   co_return std::move(answer);
 }
@@ -126,17 +125,15 @@ Task<bus::ReadPositions::Reply> ReplicaComparison::call(ServerId server, bus::Re
 Task<> ReplicaComparison::ask_server(ServerId server, std::vector<ChunkHandle> handles, Positions* positions) {
   bus::ReadPositions ask{handles};
   bus::ReadPositions::Reply answer = co_await call(server, std::move(ask));
-  const bool has_answered = answer.positions.size() == handles.size();
-  answer.positions.resize(handles.size());
-  for (std::size_t i = 0; i < handles.size(); ++i)
-    (*positions)[handles[i]].push_back({answer.positions[i], server, has_answered});
+  if (answer.positions.size() != handles.size())
+    co_await fail(Code::malformed, "server {} reports {} of {} positions", server, answer.positions.size(),
+                  handles.size());
+  for (std::size_t i = 0; i < handles.size(); ++i) (*positions)[handles[i]].push_back({answer.positions[i], server});
 }
 
 bool ReplicaComparison::is_settled(ChunkHandle handle, const Chunk& chunk, std::span<const Position> held) const {
   if (MUTANT("returned_replica_not_compared")) return true;
   const Version version = chunk.configuration.version;
-  // An older chunkserver cannot answer. Chunks that were written under this leader may have been interrupted.
-  if (!std::ranges::all_of(held, &Position::known)) return !active_.has(handle, version);
   const auto is_equal = [&](const Position& one) {
     return one.version == version && one.serial == held.front().serial && one.length == held.front().length;
   };

@@ -36,7 +36,6 @@ class ReplicaComparison {
   using Batch = std::vector<std::pair<ChunkHandle, Chunk>>;
   struct Position : bus::ReadPositions::Position {
     ServerId server;
-    bool known = false;  // false: the member is too old to answer
   };
   using Orders = std::map<ServerId, bus::ReadPositions>;
   using Positions = std::map<ChunkHandle, std::vector<Position>>;

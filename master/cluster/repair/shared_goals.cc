@@ -18,7 +18,7 @@ Task<> SharedGoals::run() {
   while (true) {
     co_await sleep_for_chore(executor_, kGoalsEvery);
     is_due_ = is_due_ || executor_.now() - begun > 24h;
-    if (!is_due_ || state_.index() == scanned || !state_.has_level(SetSharedGoalsOp::traits.level)) continue;
+    if (!is_due_ || state_.index() == scanned) continue;
     begun = executor_.now();
     is_due_ = false;
     scanned = state_.index();

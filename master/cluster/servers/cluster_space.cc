@@ -35,6 +35,9 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
   if (due.size() < needed || due.empty()) return all;  // too few servers are up, so free space would not help
   all.no_chunk_fits = fits < needed;
   all.few_fit = fits_well < needed;
+  // The missing space may be that of a server which awaits its upgrade. Only writers that would stop justify a purge then.
+  const bool awaits_space = servers.any_other_version(now);
+  if (awaits_space && !all.no_chunk_fits && !(all.few_fit && expected > 0)) return all;
   // The space of a server that gets no chunks helps no writer and no copy.
   const auto is_spared = [&spared](const auto& one) { return spared.contains(one.second); };
   if (due.size() - std::ranges::count_if(due, is_spared) >= std::max<std::size_t>(needed, 1))
@@ -42,6 +45,7 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
   std::ranges::sort(due);
   all.due_from_trash =
       due[std::max<std::size_t>(needed, 1) - 1].first * due.size() / std::max<std::size_t>(replicas, 1);
+  if (awaits_space) return all;
   for (const auto& [bytes, id] : std::span(due).first(std::min(replicas, due.size()))) {
     const SpaceAccount account = servers.find(id)->account();
     const bool could_take_a_chunk = account.without_quarantine() + deleted >= account.now.chunk;

@@ -39,7 +39,7 @@ Task<std::vector<DiskId>> DiskMemory::accept(ServerId server, std::vector<bus::D
       begun.push_back({one.disk, one.generation, one.written, one.synced});
   }
   // If the log is full, the master continues with what it knows, and confirms no new generation.
-  if (!begun.empty() && state_.has_level(2)) (void)co_await commit(server, std::move(begun), now).outcome();
+  if (!begun.empty()) (void)co_await commit(server, std::move(begun), now).outcome();
   std::vector<DiskId> confirmed;
   for (const bus::DiskProgress& one : reported) {
     const SeenDisk* logged = state_.seen_disk(server, one.disk);
@@ -61,7 +61,7 @@ Task<> DiskMemory::note(ServerId server, std::vector<bus::DiskProgress> reported
     seen.synced = std::max(seen.synced, one.synced);
     if (seen != *logged && now - at->second.logged >= kLogEvery) due.push_back(seen);
   }
-  if (!due.empty() && state_.has_level(2)) co_await commit(server, std::move(due), now);
+  if (!due.empty()) co_await commit(server, std::move(due), now);
 }
 
 Task<> DiskMemory::commit(ServerId server, std::vector<SeenDisk> disks, Instant now) {

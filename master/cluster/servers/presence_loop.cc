@@ -37,7 +37,9 @@ Task<> PresenceLoop::look() {
     }
     suspects_.erase(id);
     if (now == "up") heard_.insert(id);
-    const Presence presence = now == "lost" ? Presence::lost : now == "left" ? Presence::left : Presence::heard;
+    // The next leader then waits for a refused server even if it is being restarted during the election.
+    const bool has_left = now == "left" || now == "maint";
+    const Presence presence = now == "lost" ? Presence::lost : has_left ? Presence::left : Presence::heard;
     if (state_.presence(id) != presence) changes.push_back({id, presence});
   }
   for (const NoteServerOp& one : changes) (void)co_await journal_.commit(one);

@@ -179,26 +179,21 @@ Task<bus::RegisterServer::Reply> ServerService::enroll(bus::RegisterServer ask, 
   co_await check_machine(ask);
   auto known = state_.servers().find(ask.server);
   const ServerId other = other_at(ask);
-  if (!other.nil() && !ask.named) {
-    co_await fail(Code::in_use, "server {} advertises {}, where server {} is running: start it with --advertise",
-                  ask.server, ask.control, other);
-  }
   if (caller.sender && check_key_) {
     co_await check_key_(caller, ask.server.text(), ask.control);
     known = state_.servers().find(ask.server);
   }
   const bool moved = known == state_.servers().end() || known->second.control != ask.control;
   if (moved || !other.nil()) {
-    AddressProbe::Subject subject{ask.server, ask.control, ask.named};
+    AddressProbe::Subject subject{ask.server, ask.control};
     co_await addresses_.may_join(std::move(subject));
     co_await check(ask);
     known = state_.servers().find(ask.server);
   }
   ask.name = free_name(ask);
-  KnownServer now_known{ask.control, ask.data, ask.rack, state_.has_level(3) ? ask.name : std::string()};
+  KnownServer now_known{ask.control, ask.data, ask.rack, ask.name};
   if (known == state_.servers().end() || known->second != now_known) {
-    const std::uint32_t level = state_.servers().empty() ? kLevel : 0;
-    AddServerOp op{ask.server, ask.control, ask.data, ask.rack, now_known.name, level};
+    AddServerOp op{ask.server, ask.control, ask.data, ask.rack, now_known.name, kLevel};
     (void)co_await journal_.commit(std::move(op));
     co_await check(ask);
   }
@@ -246,13 +241,10 @@ Task<bus::Heartbeat::Reply> ServerService::heartbeat(bus::Heartbeat ask, bus::Ca
     reply.collected_goal = static_cast<std::int64_t>(ask.collected_bytes + servers_.find(ask.server)->garbage_bytes);
   if (ask.wall_ms > 0) servers_.note_clock(ask.server, ask.wall_ms - endpoint_->executor().wall_now());
   if (reply.known) (void)co_await disks_.note(ask.server, ask.progress, now).outcome();
-  if (reply.known && state_.level() >= kLevelOfRestorePoints &&
-      ask.appended_ms > state_.restored().append_time(journal_.now()))
+  if (reply.known && ask.appended_ms > state_.restored().append_time(journal_.now()))
     (void)co_await journal_.commit(AdvanceAppendsOp{ask.appended_ms}).outcome();
   fill_position(reply);
   reply.host = host_;
-  reply.level = state_.level();
-  reply.compares = true;
   if (masters_) reply.masters = masters_();
   if (reply.known && ask.leaving) log::info("server_left", {{"server", ask.server}});
   co_return reply;

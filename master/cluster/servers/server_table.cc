@@ -28,13 +28,14 @@ FreeSpace space_of(const bus::Heartbeat& beat, std::uint64_t chunk) {
 }
 
 bool is_up(const LossClocks& clocks, const Server& server, Instant now) {
-  return server.registered() && !server.seen_dead && server.unreachable.empty() &&
+  return server.registered() && !server.seen_dead && server.unreachable.empty() && !server.other_version &&
          !is_silent(clocks, server.signs(), now);
 }
 
 // A server that had left before the master started may be back and about to register.
 bool is_known_away(const Server& server) {
-  return server.seen_dead || !server.unreachable.empty() || (server.left && !server.session.nil());
+  return server.seen_dead || server.other_version.has_value() || !server.unreachable.empty() ||
+         (server.left && !server.session.nil());
 }
 
 }  // namespace
@@ -120,10 +121,8 @@ void ServerTable::open_session(const bus::RegisterServer& ask, std::string route
   server.route = std::move(route);
   note_beat(server, now);
   server.left = false;
-  server.named = ask.named;
+  server.other_version.reset();
   server.name = ask.name;
-  server.copies_parts = ask.parts;
-  server.punches = ask.punches;
   server.apart = is_apart(ask);
   server.capacity = ask.capacity;
   server.used = ask.used;
@@ -139,6 +138,7 @@ bool ServerTable::heartbeat(const bus::Heartbeat& beat, std::string route, Insta
   note_return(*server, now);
   server->route = std::move(route);
   note_beat(*server, now);
+  server->other_version.reset();
   server->capacity = beat.capacity;
   server->used = beat.used;
   server->free = beat.free;
@@ -249,6 +249,22 @@ void ServerTable::note_in_doubt(ServerId id, ChunkHandle handle) {
 void ServerTable::note_dead(ServerId id) {
   auto found = servers_.find(id);
   if (found != servers_.end()) found->second.seen_dead = true;
+}
+
+void ServerTable::note_other_version(ServerId id, OtherVersion version, Duration awaited) {
+  const auto found = servers_.find(id);
+  if (found == servers_.end()) return;
+  found->second.other_version = version;
+  found->second.upgrade_awaited_until = version.seen + awaited;
+}
+
+bool ServerTable::has_other_version(ServerId id, Instant now) const {
+  const Server* server = find(id);
+  return server != nullptr && server->other_version && now < server->upgrade_awaited_until;
+}
+
+bool ServerTable::any_other_version(Instant now) const {
+  return std::ranges::any_of(servers_, [&](const auto& one) { return has_other_version(one.first, now); });
 }
 
 void ServerTable::note_unreachable(ServerId id, std::string why) {
@@ -416,6 +432,7 @@ bool ServerTable::gone(ServerId id, Instant now) const {
 std::string_view ServerTable::state(ServerId id, Instant now) const {
   const Server* server = find(id);
   if (server == nullptr) return "lost";
+  if (has_other_version(id, now)) return "maint";
   if (server->left) return "left";
   if (gone(id, now)) return "lost";
   return up(id, now) ? "up" : "suspect";

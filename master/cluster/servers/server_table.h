@@ -4,6 +4,7 @@
 //   suspect  overdue, or known from the log and not heard yet
 //   lost     not heard for `lost_after`, or a little less or more, by what others know of it (loss_detector.h)
 //   left     said goodbye
+//   maint    is refused for its version, or was until recently (versions/version_watch.h)
 //
 // A server that no other one can reach is useless, however regular its heartbeats are: they do not count until its
 // address works again (AddressLoop). So it becomes suspect, then lost.
@@ -32,6 +33,7 @@
 #include "bus/messages/cluster/chunkserver_master.h"
 #include "master/cluster/servers/impaired_servers.h"
 #include "master/cluster/servers/loss_detector.h"
+#include "master/cluster/servers/other_version.h"
 #include "master/cluster/servers/refused_servers.h"
 #include "master/cluster/servers/server_space.h"
 #include "master/cluster/servers/slow_server_tracker.h"
@@ -63,10 +65,7 @@ struct Server {
   bool disks_stalled = false;
   bool seen_dead = false;       // its address refused a connection since it was heard
   std::string unreachable;      // why no other server reaches it; empty: they do
-  bool named = false;           // it says who it is when it is dialled
-  std::string name;             // for people, as it registered; empty: an older server
-  bool copies_parts = false;    // it can copy a part of a chunk
-  bool punches = false;         // it can punch holes
+  std::string name;             // for people, as it registered
   bool apart = false;           // it runs on another machine than the master
   std::deque<Instant> returns;  // the last times that it came back after it had been lost
   std::deque<Instant> breaks;   // the last times that a session took the place of one without a goodbye
@@ -82,6 +81,9 @@ struct Server {
   std::uint64_t refused_garbage_bytes = 0;             // of the garbage: it waits for an operator's permission
   std::uint64_t copying_bytes = 0;                     // of the copies to it that are running
   std::array<std::uint64_t, 2> copied_bytes{};         // of those that ended since its last two heartbeats
+
+  std::optional<OtherVersion> other_version;  // it has refused the master since its last heartbeat
+  Instant upgrade_awaited_until{};
 
   bool reported = false;    // all pages of this session's report are in
   ChunkHandle reported_to;  // the pages so far reach up to here
@@ -128,7 +130,7 @@ struct CopyNeed {
   bool is_urgent = false;  // it may use half of the reserve
 };
 
-// Its connection to the master shows that it runs on another machine. Older servers do not tell.
+// Its connection to the master shows that it runs on another machine.
 inline bool is_apart(const bus::RegisterServer& ask) { return !ask.here.empty() && ask.here != ask.there; }
 
 class ServerTable {
@@ -176,6 +178,10 @@ class ServerTable {
   void note_no_space(ServerId server, Instant now);
   // No process listens at its address: overdue at once, until the master hears it again.
   void note_dead(ServerId server);
+  // The server has another protocol number. It is waited for until `awaited` has passed without another refusal.
+  void note_other_version(ServerId server, OtherVersion version, Duration awaited);
+  bool has_other_version(ServerId server, Instant now) const;
+  bool any_other_version(Instant now) const;
   // No other server can reach its address, or they can again.
   void note_unreachable(ServerId server, std::string why);
   void note_reachable(ServerId server, Instant now);
@@ -230,7 +236,7 @@ class ServerTable {
   bool absent(ServerId server, Instant now) const;
   // It is lost, or unknown.
   bool gone(ServerId server, Instant now) const;
-  // "up", "suspect", "lost", "left".
+  // "up", "suspect", "lost", "left", "maint". The marks of operators do not show here.
   std::string_view state(ServerId server, Instant now) const;
   std::uint32_t count_up(Instant now) const;
 

@@ -5,6 +5,7 @@
 
 #include "bus/monitoring/health_codes.h"
 #include "master/cluster/masters/follower_service.h"
+#include "master/cluster/servers/maintenance.h"
 #include "master/cluster/servers/program_versions.h"
 #include "master/cluster/space/first_counts.h"
 #include "master/state/namespace/removal.h"
@@ -139,10 +140,10 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
     }
     flapping = flapping || server.flaps(now());
     if (state == "suspect") ++reply.suspect;
-    const bus::ServerMark mark = state_.directives().find(id, state_.time_at(now())).mark;
-    reply.maint += mark == bus::ServerMark::maint;
-    reply.drain += mark == bus::ServerMark::drain;
-    if (state == "lost" && mark != bus::ServerMark::maint) ++reply.lost;
+    const bool is_maintained = in_maintenance(state_, servers_, id, now());
+    reply.maint += is_maintained;
+    reply.drain += state_.directives().drains(id);
+    if (state == "lost" && !is_maintained) ++reply.lost;
     if (state == "up" || state == "suspect") {
       reply.used += server.used;
       reply.capacity += server.capacity;
@@ -181,8 +182,9 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
     const std::size_t voters = group_->raft().members().voters.size();
     reply.masters = static_cast<std::uint32_t>(group_->raft().members().size());
     reply.masters_spare = static_cast<std::uint32_t>(group_->followers().spare());
-    if (!std::ranges::all_of(group_->raft().members().voters,
-                             [this](MasterId one) { return group_->followers().answers(one); }))
+    if (!std::ranges::all_of(group_->raft().members().voters, [this](MasterId one) {
+          return group_->followers().answers(one) || versions_->of_master(one).has_value();
+        }))
       reply.codes.emplace_back("GFS_MASTERS_AWAY");
     if (group_->followers().any_lagging()) reply.codes.emplace_back("GFS_MASTERS_LAGGING");
     const auto is_duplicated = [this](const bus::MasterInfo& one) { return !group_->other_address_of(one.id).empty(); };
@@ -227,9 +229,8 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (reply.slow > 0) reply.codes.emplace_back("GFS_SERVERS_SLOW");
   if (flapping) reply.codes.emplace_back("GFS_SERVERS_FLAPPING");
   const gossip::Swim* swim = members_ != nullptr ? members_->swim() : nullptr;
-  if (swim != nullptr && versions_of(swim->self(), swim->table()).size() > 1)
+  if (versions_->any() || (swim != nullptr && versions_of(swim->self(), swim->table()).size() > 1))
     reply.codes.emplace_back("GFS_VERSIONS_DIFFER");
-  reply.may_go_back = !state_.has_level(kLevel);
   if (state_.keys().open()) reply.codes.emplace_back("GFS_KEYS_NOT_REQUIRED");
   if (state_.directives().repair().balance == 0) reply.codes.emplace_back("GFS_BALANCE_STOPPED");
   if (bad_disk || (faults_ != nullptr && faults_->any_damage())) reply.codes.emplace_back("GFS_DISKS_BAD");
@@ -256,9 +257,8 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
 }
 
 std::string AdminService::shown_state(ServerId server) const {
-  const bus::ServerMark mark = state_.directives().find(server, state_.time_at(now())).mark;
-  if (mark == bus::ServerMark::maint) return "maint";
-  if (mark == bus::ServerMark::drain && servers_.up(server, now())) return "drain";
+  if (in_maintenance(state_, servers_, server, now())) return "maint";
+  if (state_.directives().drains(server) && servers_.up(server, now())) return "drain";
   return std::string(servers_.state(server, now()));
 }
 

@@ -15,6 +15,7 @@
 #include "master/cluster/servers/cluster_space.h"
 #include "master/cluster/servers/directory_faults.h"
 #include "master/cluster/space/space_outlook.h"
+#include "master/cluster/versions/version_watch.h"
 #include "master/log/checkpoint/checkpointer.h"
 #include "master/log/consensus/raft_driver.h"
 #include "master/log/journal/disk_watch.h"
@@ -58,6 +59,8 @@ class AdminService {
   // Outlives this.
   void watch_disk(const DiskWatch& disk) { disk_ = &disk; }
   void watch_directories(const DirectoryFaults& faults) { faults_ = &faults; }
+  void watch_versions(const VersionWatch& versions) { versions_ = &versions; }
+  const VersionWatch& versions() const { return *versions_; }
   void watch_memory(const MemoryGuard& memory) { memory_ = &memory; }
   void watch_schedules(std::function<bool()> failing) { schedule_fails_ = std::move(failing); }
   // `codes` returns further health codes, such as those of the users' work, perhaps several times each.
@@ -106,6 +109,7 @@ class AdminService {
   const DiskWatch* disk_ = nullptr;
   const MemoryGuard* memory_ = nullptr;
   const RaftDriver* group_ = nullptr;
+  const VersionWatch* versions_ = nullptr;
   std::function<bool()> schedule_fails_;
   std::function<std::vector<std::string_view>()> more_codes_;
   std::function<std::vector<DeletionWarning>()> deletions_;

@@ -42,10 +42,8 @@ void LiveSizes::update_polls() {
     tasks_.cancel(one.second.task);
     return true;
   });
-  live_.late_servers = 0;
   for (auto& [id, poll] : polls_) {
     poll.starts_over = poll.starts_over || ended > 0;  // the others know what that server could not report
-    live_.late_servers += poll.unsupported ? 1 : 0;
   }
   for (const auto& [id, server] : servers_.all()) {
     if (polls_.contains(id) || !server.registered() || !servers_.up(id, now)) continue;
@@ -64,11 +62,6 @@ Task<> LiveSizes::poll(ServerId server) {
     const bus::CallOptions options{kPollDeadline};
     const Result<bus::AwaitGrowth::Reply> reply = co_await endpoint_.call(peer, ask, options).outcome();
     if (!reply) {
-      own.unsupported = reply.error().code == Code::unknown_kind;
-      if (own.unsupported) {
-        own.truncated.clear();
-        co_return;
-      }
       co_await sleep_for_chore(endpoint_.executor(), kPollsUpdatedEvery);
       continue;
     }
@@ -140,7 +133,7 @@ void LiveSizes::note(const std::vector<bus::Event>& events) {
     if (!event.kind.starts_with("file.") || event.kind == "file.attributes") continue;
     const bool truncated = event.kind == "file.truncated";
     for (auto& [id, poll] : polls_) {
-      if (truncated && !poll.unsupported) poll.truncated.insert(event.inode);
+      if (truncated) poll.truncated.insert(event.inode);
     }
     const auto found = files_.find(event.inode);
     if (found == files_.end()) continue;

@@ -5,8 +5,8 @@
 // could contradict it, and dropped when the log has caught up or the file is truncated.
 //
 // If a primary fails before it has reported an append, the other members list the chunk. The master then activates
-// it, and the new primary reports the length. A size that is evicted, or that an older chunkserver cannot report, still
-// arrives as a logged event (written_service.h).
+// it, and the new primary reports the length. A size that is evicted still arrives as
+// a logged event (written_service.h).
 //
 // Owned by Leadership; lives on its loop.
 #pragma once
@@ -42,7 +42,6 @@ class LiveSizes {
     SessionId session;
     std::uint64_t task = 0;
     bool starts_over = false;
-    bool unsupported = false;     // the server is too old
     std::set<InodeId> truncated;  // since the request was sent, so the reply may have an earlier length
   };
   struct GrownFile {

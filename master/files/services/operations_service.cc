@@ -13,7 +13,6 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kExamples = 10;
-constexpr Duration kAskMaster = 2s;
 
 bool is_among(const std::vector<ServerId>& servers, ServerId server) {
   return std::find(servers.begin(), servers.end(), server) != servers.end();
@@ -85,7 +84,9 @@ Task<bus::Done> OperationsService::forget_server(bus::ForgetServer ask, bus::Cal
   }
   auto gone = [&]() -> Result<> {
     const std::string_view state = servers_.state(ask.server, now());
-    if (state == "lost" || state == "left") return {};
+    if (versions_->of_server(ask.server))
+      return fail(Code::conflict, "server {} runs another version of gfs: upgrade it, or stop it first", ask.server);
+    if (state == "lost" || state == "left" || state == "maint") return {};
     return fail(Code::conflict, "server {} is {}: stop it first, after `server drain` if its chunks are needed",
                 ask.server, state);
   };
@@ -138,21 +139,8 @@ std::size_t OperationsService::sound_besides(const std::vector<ServerId>& withou
   return sound;
 }
 
-Task<bus::Done> OperationsService::finish_upgrade(bus::FinishUpgrade, bus::Caller caller) {
-  const std::vector<bus::Address> others = others_ ? others_() : std::vector<bus::Address>();
-  for (const bus::Address& one : others) {
-    bus::Hello ask{"gfs-master " GFS_VERSION};
-    bus::CallOptions options;
-    options.deadline = kAskMaster;
-    const Result<bus::Hello::Reply> said =
-        co_await endpoint_->call(bus::Peer::at(one), std::move(ask), options).outcome();
-    if (!said) co_await fail(Code::unavailable, "master {} did not report its version: {}", one, said.error().message);
-    if (said->level < kLevel) co_await fail(Code::conflict, "master {} runs an older version; upgrade it first", one);
-  }
-  SetLevelOp op{kLevel};
-  if (state_.level() >= kLevel && caller.request.client.nil()) co_return bus::Done{};
-  (void)co_await journal_.commit(std::move(op), caller.request, 0, caller.index);
-  log::info("upgrade_finished", {{"level", kLevel}});
+Task<bus::Done> OperationsService::finish_upgrade(bus::FinishUpgrade, bus::Caller) {
+  co_await versions_->check_all_equal();
   co_return bus::Done{};
 }
 
@@ -261,6 +249,9 @@ void OperationsService::describe_server(ServerId id, std::vector<std::string>& l
                         ? std::string("it is draining: its chunks move to other servers")
                         : fmt::format("it is draining: its chunks move to server {}", directive.successor));
   const Server* server = servers_.find(id);
+  if (servers_.has_other_version(id, now()))
+    lines.push_back(fmt::format("it {}, and was last refused {} ms ago; it is in maintenance until the upgrade",
+                                server->other_version->text(), to_ms(now() - server->other_version->seen)));
   if (server == nullptr || server->session.nil()) {
     lines.push_back("it has not registered since the master started");
     return;

@@ -17,6 +17,7 @@
 #include "master/cluster/repair/lacking_chunks.h"
 #include "master/cluster/repair/repair_loop.h"
 #include "master/cluster/space/space_outlook.h"
+#include "master/cluster/versions/version_watch.h"
 #include "master/log/journal/journal.h"
 
 namespace gfs::master {
@@ -43,8 +44,8 @@ class OperationsService {
         lacking_(state, servers, repair.planner(), census) {}
 
   void serve(bus::Endpoint& endpoint);
-  // Where the other masters of the group are now.
-  void find_masters(std::function<std::vector<bus::Address>()> others) { others_ = std::move(others); }
+  // Outlives this. Call it before serve().
+  void watch_versions(VersionWatch& versions) { versions_ = &versions; }
   // Returns why the group could not go on without the masters on these hosts; empty: it could.
   using CheckHosts = std::function<std::string(const std::set<std::string>& hosts)>;
   void check_masters(CheckHosts check) { check_masters_ = std::move(check); }
@@ -82,7 +83,7 @@ class OperationsService {
   SpaceOutlook& outlook_;
   LackingChunks lacking_;
   bus::Endpoint* endpoint_ = nullptr;
-  std::function<std::vector<bus::Address>()> others_;
+  VersionWatch* versions_ = nullptr;
   CheckHosts check_masters_;
 };
 

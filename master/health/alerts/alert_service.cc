@@ -7,7 +7,6 @@
 #include "bus/monitoring/health_codes.h"
 #include "master/health/alerts/alert_budget.h"
 #include "master/health/alerts/outage_filter.h"
-#include "master/health/work/upgrade_timer.h"
 
 namespace gfs::master {
 
@@ -18,8 +17,8 @@ constexpr Duration kHealthEvery = 1s;
 constexpr Duration kSettlingPerChunk = 250us;
 constexpr Duration kMuteMax = 365 * 24h;
 constexpr std::size_t kServersInAlert = 10;
-// Older versions would take a subject with a machine for an unknown health code.
-constexpr std::uint32_t kLevelOfMachineAlerts = 5;
+// Version 0.7.0 kept a timer in the log as a mute with this key. It has no effect, and is not shown.
+constexpr std::string_view kUpgradeTimerKey = "@unfinished-upgrade";
 
 }  // namespace
 
@@ -64,8 +63,7 @@ Task<> AlertService::run() {
     const HealthService::Report report = co_await health_.report();
     AlertPlanner::Health health;
     for (const std::string& code : report.facts.status.codes) {
-      for (AlertSubject& one : subjects_of(code, report.diagnosis, state_.level() >= kLevelOfWorkRecords))
-        health.holding.insert(std::move(one));
+      for (AlertSubject& one : subjects_of(code, report.diagnosis, true)) health.holding.insert(std::move(one));
     }
     health.muted = [&](const AlertSubject& one) {
       return muted_for(state_.alerts(), one, report.diagnosis, journal_.now()) > 0;
@@ -121,9 +119,9 @@ void AlertService::note_delivered(const Alert& alert) {
     if (AlertSubject::parse(key).code == alert.code) told = 0;
   }
   // The rest of the log's table stays free for codes and mutes.
-  const std::size_t room = (state_.level() >= kLevelOfWorkRecords ? Alerts::kWideCodesMax : Alerts::kCodesMax) / 2;
-  const bool by_machine = !alert.machines.empty() && state_.has_level(kLevelOfMachineAlerts) &&
-                          state_.alerts().all().size() + unnoted_.size() + alert.machines.size() <= room;
+  const std::size_t room = Alerts::kWideCodesMax / 2;
+  const bool by_machine =
+      !alert.machines.empty() && state_.alerts().all().size() + unnoted_.size() + alert.machines.size() <= room;
   if (by_machine) {
     for (const std::string& machine : alert.machines) {
       const std::string key = AlertSubject{alert.code, machine}.key();
@@ -190,8 +188,6 @@ Task<> AlertService::check_mutable(AlertSubject subject) {
                   subject.code.empty() ? "health code or " : "", subject.machine,
                   list_of_names({names.begin(), names.end()}));
   }
-  if (!state_.has_level(kLevelOfMachineAlerts))
-    co_await fail(Code::refused, "a machine can be muted only after `gfs-cli upgrade finalize`");
 }
 
 Task<bus::Done> AlertService::mute(bus::MuteAlert ask, bus::Caller caller) {
@@ -222,8 +218,7 @@ Task<> AlertService::acknowledge(std::string code, bus::Caller caller) {
       dismissal.muted_until = journal_.now() + left;
     (void)co_await journal_.commit(std::move(dismissal), caller.request, digest, caller.index);
   } else if (std::optional<NoteWorkOp> op = work_.acknowledge(code)) {
-    if (state_.level() >= kLevelOfWorkRecords)
-      (void)co_await journal_.commit(*std::move(op), caller.request, digest, caller.index);
+    (void)co_await journal_.commit(*std::move(op), caller.request, digest, caller.index);
   } else {
     co_await fail(Code::invalid_argument,
                   "{} reports a condition, and clears when that ends; use `health mute` to silence its alerts", code);

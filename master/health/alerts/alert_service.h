@@ -1,7 +1,7 @@
 // AlertService: notifies the operator of each change of a health code, and serves requests to mute codes.
 //
-// An alert is recorded in the log after its delivery. If the log rejects the entry (a full disk, an upgrade that is not
-// finalized), alerts are still sent, and the next leader repeats them.
+// An alert is recorded in the log after its delivery. If the log rejects the entry because its disk is full, alerts are
+// still sent, and the next leader repeats them.
 //
 // Owned by Leadership; lives on its loop.
 #pragma once
@@ -43,7 +43,7 @@ class AlertService {
   AlertMessage message_of(Alert alert, const HealthService::Report& report, const Fresh& fresh = {}) const;
   Task<> acknowledge(std::string code, bus::Caller caller);
   void inherit(AlertPlanner& planner) const;
-  // invalid_argument; refused before an upgrade is finalized.
+  // Fails with invalid_argument.
   Task<> check_mutable(AlertSubject subject);
   void note_delivered(const Alert& alert);
   Task<> note_told();

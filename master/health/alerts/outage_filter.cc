@@ -28,6 +28,10 @@ class OutageCauses {
       if (const auto cause = of_machine(subject.machine); cause && *cause != subject) causes.push_back(*cause);
       return causes;
     }
+    if (subject.code == "GFS_SERVERS_MAINT") {
+      if (const auto cause = of_version(subject.machine)) causes.push_back(*cause);
+      return causes;
+    }
     if (!follows_from_outage(subject.code)) return {};
     for (const std::string& machine : machines_behind(subject.code)) {
       const std::optional<AlertSubject> cause = of_machine(alert_name_of(machine));
@@ -50,6 +54,13 @@ class OutageCauses {
     return machines;
   }
 
+  std::optional<AlertSubject> of_version(const std::string& machine) const {
+    const auto is_refused = [&](const auto& one) { return one.other_version && alert_name_of(one.machine) == machine; };
+    if (std::ranges::none_of(facts_.servers, is_refused) && std::ranges::none_of(facts_.masters, is_refused))
+      return std::nullopt;
+    return AlertSubject{"GFS_VERSIONS_DIFFER", machine};
+  }
+
   std::optional<AlertSubject> of_machine(const std::string& machine) const {
     const auto is_there = [&machine](const auto& one) { return alert_name_of(one.machine) == machine; };
     const auto server = std::ranges::find_if(facts_.servers, is_there);
@@ -59,6 +70,7 @@ class OutageCauses {
         server != facts_.servers.end() && !server->maint && server->state != "left" &&
         (server->state != "up" || (master_away && server->silence.time + kSameFailure > master->silence.time));
     const auto may_be_sent = [this](const AlertSubject& one) { return !health_.muted || !health_.muted(one); };
+    if (auto refused = of_version(machine); refused && may_be_sent(*refused)) return refused;
     if (AlertSubject lost{"GFS_SERVERS_LOST", machine}; server_silent && may_be_sent(lost)) return lost;
     if (AlertSubject away{"GFS_MASTERS_AWAY", machine}; master_away && may_be_sent(away)) return away;
     return std::nullopt;

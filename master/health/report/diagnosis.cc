@@ -10,6 +10,7 @@
 #include "base/escape.h"
 #include "base/map_lookup.h"
 #include "base/units.h"
+#include "bus/host_address.h"
 #include "bus/monitoring/health_codes.h"
 #include "master/health/work/work_review.h"
 
@@ -58,6 +59,11 @@ std::string advice_on_space(const bus::ClusterStatus::Space& space) {
   return std::string(std::ranges::max_element(uses, {}, [](const auto& use) { return use.first; })->second);
 }
 
+std::string advice_on_version(const OtherVersion& version, const std::string& machine) {
+  if (version.is_newer) return "Upgrade gfs on the masters.";
+  return machine.empty() ? "Upgrade gfs there, and restart it." : fmt::format("Upgrade gfs on {}.", machine);
+}
+
 HealthCause cause_of_code(const HealthFacts& facts, const std::string& code);
 
 // Collects each machine's part in the active codes, and the first cause for each code.
@@ -66,6 +72,7 @@ class HealthFindings {
   explicit HealthFindings(const HealthFacts& facts) : facts_(facts) {
     for (const HealthFacts::Master& one : facts.masters) look_at(one);
     for (const HealthFacts::Chunkserver& one : facts.servers) look_at(one);
+    for (const RefusedProgram& one : facts.refused) look_at(one);
     look_at_cursors();
     look_at(facts.deletions);
     for (const Stoppage& one : facts.stoppages) {
@@ -100,6 +107,21 @@ class HealthFindings {
     first_.try_emplace(code, HealthCause{fmt::format("{} {}", who, what), advice});
   }
 
+  void add_other_version(const auto& one) {
+    add(one, "GFS_VERSIONS_DIFFER", fmt::format("{}, and is refused", one.other_version->text()),
+        advice_on_version(*one.other_version, one.machine));
+  }
+
+  void look_at(RefusedProgram one) {
+    const std::string code = "GFS_VERSIONS_DIFFER";
+    const auto there = std::ranges::find_if(facts_.servers, [&one](const HealthFacts::Chunkserver& each) {
+      return bus::host_of(each.address) == one.host;
+    });
+    if (there != facts_.servers.end()) one.host = there->machine;
+    all_.push_back({code, one.host, fmt::format("{} {}, and is refused", one.name(), one.version.text())});
+    first_.try_emplace(code, HealthCause{all_.back().text, advice_on_version(one.version, one.host)});
+  }
+
   void look_at_directory(const auto& one) {
     if (!one.damage.empty())
       add(one, "GFS_DISKS_BAD", "has a damaged file: " + one.damage, "If this lasts, check or replace its disk.");
@@ -114,9 +136,8 @@ class HealthFindings {
       all_.push_back({"GFS_MASTERS_DUPLICATED", {}, fmt::format("one master runs at both {} and {}", first, second)});
       first_.try_emplace(all_.back().code, HealthCause{all_.back().text, advice_for(facts_, all_.back().code)});
     }
-    if (!one.too_old.empty() && (one.answers || !one.votes)) {
-      add(one, "GFS_MASTERS_LAGGING", fmt::format("runs {}, which is too old for this cluster's log", one.too_old),
-          "Upgrade gfs there.");
+    if (one.other_version) {
+      add_other_version(one);
     } else if (!one.answers && !one.why_down.empty()) {
       add(one, one.votes ? "GFS_MASTERS_AWAY" : "GFS_MASTERS_LAGGING", "cannot serve: " + one.why_down, {});
     } else if (one.votes && !one.answers) {
@@ -153,6 +174,12 @@ class HealthFindings {
     if (one.unreachable) add(one, "GFS_SERVERS_UNREACHABLE", "cannot be reached by the other servers", why);
     if (!one.unreachable && !one.blocked_port.empty())
       add(one, "GFS_SERVERS_UNREACHABLE", one.blocked_port, one.port_advice);
+    if (one.other_version) add_other_version(one);
+    if (!one.compatible_version.empty()) {
+      add(one, "GFS_VERSIONS_DIFFER",
+          fmt::format("runs gfs {}, and the leader runs {}", one.compatible_version, GFS_VERSION),
+          "Install the newer version on every machine.");
+    }
     if (one.maint) add(one, "GFS_SERVERS_MAINT", "is in maintenance", {});
     if (one.drain) {
       add(one, "GFS_SERVERS_DRAIN", "is draining",
@@ -263,12 +290,32 @@ std::map<std::string, MachineOutage> find_outages(const HealthFacts& facts) {
   return all;
 }
 
+const std::optional<OtherVersion>& other_version_of(const MachineOutage& outage) {
+  return outage.server != nullptr ? outage.server->other_version : outage.master->other_version;
+}
+
+// Nothing unless all of these machines are refused, and need the same step.
+std::optional<HealthCause> cause_of_upgrade(const std::map<std::string, MachineOutage>& outages) {
+  const std::optional<OtherVersion>& first = other_version_of(outages.begin()->second);
+  std::vector<std::string> names;
+  for (const auto& [machine, outage] : outages) {
+    const std::optional<OtherVersion>& other = other_version_of(outage);
+    if (!first || !other || other->is_newer != first->is_newer) return std::nullopt;
+    names.push_back(machine);
+  }
+  return HealthCause{
+      fmt::format("{} run {} version of gfs", list_of_names(names), first->is_newer ? "a newer" : "an older"),
+      advice_on_version(*first, list_of_names(names))};
+}
+
 HealthCause cause_of_outage(const std::string& machine, const MachineOutage& outage, const std::string& leader) {
   const HealthFacts::Chunkserver* server = outage.server;
   const std::string_view daemon = server != nullptr ? "chunkserver" : "master";
   const std::string who = outage.partial || server == nullptr ? fmt::format("the {} on {}", daemon, machine) : machine;
   const HealthFacts::Silence silence = server != nullptr ? server->silence : outage.master->silence;
   const std::string replace = fmt::format("If it will not return, run `gfs-cli machine replace {}`.", machine);
+  if (const std::optional<OtherVersion>& other = other_version_of(outage))
+    return {fmt::format("{} {}", who, other->text()), advice_on_version(*other, machine)};
   if (const std::string& why = server != nullptr ? server->why_down : outage.master->why_down; !why.empty())
     return {fmt::format("the {} on {} cannot serve ({})", daemon, machine, why), "Check its disk. " + replace};
   if (server != nullptr && server->maint) return {who + " is down for maintenance"};
@@ -291,6 +338,7 @@ HealthCause cause_of_outage(const std::string& machine, const MachineOutage& out
 
 HealthCause cause_of_outages(const std::map<std::string, MachineOutage>& outages, const std::string& leader) {
   if (outages.size() == 1) return cause_of_outage(outages.begin()->first, outages.begin()->second, leader);
+  if (std::optional<HealthCause> upgrade = cause_of_upgrade(outages)) return *std::move(upgrade);
   std::vector<std::string> names, texts, advice, unexplained;
   for (const auto& [machine, outage] : outages) {
     const HealthCause cause = cause_of_outage(machine, outage, leader);
@@ -360,9 +408,11 @@ std::vector<HealthCause> find_causes(const HealthFacts& facts, const HealthFindi
   std::vector<std::string> codes = facts.status.codes;
   for (const Stoppage& one : facts.stoppages) std::erase(codes, one.code());
   for (const std::string& code : facts.hidden_codes) std::erase(codes, code);
-  const auto is_effect = [&outages](const std::string& code) {
-    return follows_from_outage(code) || code == "GFS_CHUNKS_LOST" || code == "GFS_SERVERS_LOST" ||
-           code == "GFS_MASTERS_AWAY" ||
+  const bool names_version =
+      std::ranges::any_of(outages, [](const auto& one) { return other_version_of(one.second).has_value(); });
+  const auto is_effect = [&](const std::string& code) {
+    return (names_version && code == "GFS_VERSIONS_DIFFER") || follows_from_outage(code) || code == "GFS_CHUNKS_LOST" ||
+           code == "GFS_SERVERS_LOST" || code == "GFS_MASTERS_AWAY" ||
            (!outages.empty() && (code == "GFS_SERVERS_UNREACHABLE" || code == "GFS_SERVERS_MAINT"));
   };
   const auto worst = std::ranges::min_element(codes, {}, [&](const std::string& code) {
@@ -411,6 +461,7 @@ std::string state_of_data(const HealthFacts& facts) {
 std::string advice_on_waiting(const HealthFacts& facts) {
   std::vector<std::string> commands;
   for (const HealthFacts::Chunkserver& one : facts.servers) {
+    if (one.other_version) return {};  // the wait ends with its upgrade
     if (one.state != "up") commands.push_back(fmt::format("`gfs-cli server forget {}`", one.machine));
   }
   // Right after a start, no server has registered yet.

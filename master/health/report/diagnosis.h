@@ -18,6 +18,7 @@
 #include "bus/messages/client/group.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/monitoring.h"
+#include "master/cluster/versions/version_watch.h"
 #include "master/health/work/stoppage.h"
 #include "master/state/deletion/deletion_warnings.h"
 
@@ -42,6 +43,8 @@ struct HealthFacts {
     std::string why_down = {}, damage = {};  // as it has reported itself
     ServerId id = {};
     std::string blocked_port = {}, port_advice = {};  // as in ImpairedServers::Blockage
+    std::optional<OtherVersion> other_version = {};   // it is refused
+    std::string compatible_version = {};              // if it is served, but its version is not the leader's
   };
   struct Master {
     std::string machine, address;
@@ -50,7 +53,7 @@ struct HealthFacts {
     std::optional<std::int64_t> clock_ahead_ms = {};
     bool full = false, nearly_full = false;
     std::string why_down = {}, damage = {}, backup_fault = {};  // as it has reported itself
-    std::string too_old = {};                                   // its program, if that cannot read the log
+    std::optional<OtherVersion> other_version = {};             // it is refused
     std::string other_address = {};                             // of a duplicate
   };
   struct OverdueCursor {
@@ -68,6 +71,7 @@ struct HealthFacts {
   std::vector<std::string> warning_cursors = {};
   std::uint64_t only_in_doubt = 0, withheld = 0;  // chunks, as in ChunkCounts
   std::vector<bus::ListGroups::Group> groups = {};
+  std::vector<RefusedProgram> refused = {};
   std::vector<DeletionWarning> deletions = {};
   std::set<ServerId> short_of_space = {};  // for repair
   std::vector<Stoppage> stoppages = {};

@@ -1,5 +1,6 @@
 #include "master/health/report/health_service.h"
 
+#include "master/cluster/servers/maintenance.h"
 #include "master/state/namespace/path.h"
 
 namespace gfs::master {
@@ -19,6 +20,7 @@ void hide_outside(std::string_view directory, const Cursors& cursors, HealthFact
   std::erase_if(facts.warning_cursors, hidden);
   facts.groups.clear();
   facts.deletions.clear();
+  facts.refused.clear();
   std::erase_if(facts.stoppages, [&](const Stoppage& one) {
     if (is_in(directory, one.path)) return false;
     if (!one.subject.empty()) facts.hidden_codes.emplace(one.code());
@@ -72,6 +74,7 @@ Task<HealthService::Report> HealthService::report() {
     if (!cursor.status.scope.empty() && (cursor.status.overdue(now) || !cursor.status.warning().empty()))
       facts.cursor_scopes[name] = cursor.status.scope;
   }
+  facts.refused = from_.admin.versions().programs();
   facts.groups = from_.groups.list();
   facts.stoppages = from_.work.stoppages();
   facts.deletions = from_.admin.deletions();
@@ -85,7 +88,9 @@ Task<bus::Diagnose::Reply> HealthService::explain(bus::Diagnose, bus::Caller cal
   const bool is_limited = caller.sender && !caller.sender->path.empty();
   if (is_limited) hide_outside(caller.sender->path, from_.state.cursors(), facts);
   std::vector<std::string> older;
-  if (!is_limited) older = co_await from_.older_clients();
+  for (const RefusedProgram& one : facts.refused) {
+    if (one.role == "client") older.push_back(one.name());
+  }
   Diagnosis found = diagnose(facts);
   co_return bus::Diagnose::Reply{std::move(found.summary), std::move(found.advice),
                                  first_findings(std::move(found.findings)), from_.page(), std::move(older)};
@@ -93,17 +98,18 @@ Task<bus::Diagnose::Reply> HealthService::explain(bus::Diagnose, bus::Caller cal
 
 HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, const bus::ServerInfo& info) const {
   const Instant now = executor_.now();
-  const bus::ServerMark mark = from_.state.directives().find(info.server, from_.state.time_at(now)).mark;
   HealthFacts::Chunkserver facts{.machine = machine,
                                  .address = info.address,
                                  .state = std::string(from_.servers.state(info.server, now)),
                                  .silence = {now - since_, false},
-                                 .maint = mark == bus::ServerMark::maint,
-                                 .drain = mark == bus::ServerMark::drain,
+                                 .maint = in_maintenance(from_.state, from_.servers, info.server, now),
+                                 .drain = from_.state.directives().drains(info.server),
                                  .disks = info.disks,
                                  .id = info.server};
   const Server* server = from_.servers.find(info.server);
   if (server == nullptr) return facts;
+  facts.other_version = from_.admin.versions().of_server(info.server);
+  if (facts.state == "up" && info.version != GFS_VERSION) facts.compatible_version = info.version;
   if (info.last_seen_ms >= 0) facts.silence = {std::chrono::milliseconds(info.last_seen_ms)};
   facts.why_down = from_.faults.why_down(info.server.text(), facts.silence.time);
   facts.damage = from_.faults.damage_of(info.server.text());
@@ -141,7 +147,7 @@ HealthFacts::Master HealthService::facts_of(const std::string& machine, const bu
   facts.nearly_full = from_.group.followers().fill_of(info.id) == DiskFill::nearly_full;
   facts.why_down = from_.faults.why_down(hex(info.id), facts.silence.time);
   facts.damage = from_.faults.damage_of(hex(info.id));
-  facts.too_old = from_.masters.too_old(info.id);
+  facts.other_version = from_.admin.versions().of_master(info.id);
   facts.other_address = from_.group.other_address_of(info.id);
   facts.backup_fault = from_.faults.backup_fault_of(hex(info.id));
   return facts;

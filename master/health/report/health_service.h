@@ -28,7 +28,6 @@ class HealthService {
     WorkMonitor& work;
     const DirectoryFaults& faults;
     std::function<std::string()> page;  // the URL of this master's web page
-    std::function<Task<std::vector<std::string>>()> older_clients;
   };
   // The cluster at one moment.
   struct Report {

@@ -7,8 +7,6 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kCountsPatience = 2s;
-// Query older versions rarely, because they log every unknown request.
-constexpr Duration kAskOlderAgain = 10min;
 
 std::uint64_t rounded_rate(double value) { return static_cast<std::uint64_t>(std::llround(std::max(value, 0.0))); }
 
@@ -45,20 +43,17 @@ Task<> LoadSampler::sample(std::vector<bus::ServerInfo> servers, std::vector<bus
 }
 
 Task<> LoadSampler::ask(bus::Address address, ServerId server, std::vector<bus::Rates*> sums) {
-  Asked& asked = server.nil() ? masters_[address] : servers_[server];
-  if (endpoint_.executor().now() < asked.not_before) co_return;
+  std::optional<bus::AskCounts::Reply>& last = server.nil() ? masters_[address] : servers_[server];
   const bus::CallOptions options{.deadline = kCountsPatience, .receiver = server};
   Result<bus::AskCounts::Reply> counts =
       co_await endpoint_.call(bus::Peer::at(address), bus::AskCounts(), options).outcome();
-  if (!counts && counts.error().code == Code::unknown_kind)
-    asked.not_before = endpoint_.executor().now() + kAskOlderAgain;
   if (!counts) co_return;
   // Without an earlier sample, a node's totals belong to this interval only if it has just started.
-  if (asked.counts || counts->counted_ms <= to_ms(2 * PageHistory::kStep)) {
-    const bus::AskCounts::Reply before = std::move(asked.counts).value_or(bus::AskCounts::Reply());
+  if (last || counts->counted_ms <= to_ms(2 * PageHistory::kStep)) {
+    const bus::AskCounts::Reply before = std::move(last).value_or(bus::AskCounts::Reply());
     for (bus::Rates* sum : sums) sum->add(before, *counts);
   }
-  asked.counts = std::move(*counts);
+  last = std::move(*counts);
 }
 
 }  // namespace gfs::master

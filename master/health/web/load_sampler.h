@@ -23,11 +23,6 @@ class LoadSampler {
   const bus::Rates::Keys& keys() const { return keys_; }
 
  private:
-  struct Asked {
-    std::optional<bus::AskCounts::Reply> counts;
-    Instant not_before{};
-  };
-
   // `server` is nil for a master. Adds the node's load to each of `sums`.
   Task<> ask(bus::Address address, ServerId server, std::vector<bus::Rates*> sums);
 
@@ -35,8 +30,8 @@ class LoadSampler {
   bus::NodeService& own_;
   PageHistory& history_;
   std::optional<bus::AskCounts::Reply> own_counts_;
-  std::map<ServerId, Asked> servers_;
-  std::map<bus::Address, Asked> masters_;
+  std::map<ServerId, std::optional<bus::AskCounts::Reply>> servers_;
+  std::map<bus::Address, std::optional<bus::AskCounts::Reply>> masters_;
   bus::Rates::Keys keys_;
 };
 

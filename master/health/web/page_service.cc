@@ -53,7 +53,8 @@ Task<std::string> PageService::render(bus::ViewPage ask) {
   if (ask.view == "overview" || ask.view == "history") {
     const bus::AskOverview whole{ask.view == "history"};
     if (directory.empty()) co_return (co_await from_.overview.overview(whole, {})).payload.str();
-    if (whole.history) co_await fail(Code::not_allowed, "this token is only for {}", directory);
+    if (whole.history)
+      co_await with_advice(bus::kOutsideScopeAdvice, fail(Code::not_allowed, "this token is only for {}", directory));
     const bus::ClusterStatus::Reply status = co_await from_.browse.admin.status({}, {});
     co_return bus::json_line({{"v", 1}, {"status", bus::json_of(status)}, {"limited_to", directory}});
   }

@@ -50,7 +50,7 @@ void DeadServices::review_workers(WorkReview& review, const WorkSubject& subject
   if (!silent.empty()) review.changes.push_back({.subject = subject, .silent = std::move(silent)});
 }
 
-// Workers of older versions send no reports, but they keep a group alive.
+// Simple clients send no reports as workers, but they keep a group alive.
 WallMs DeadServices::last_heard(const WorkSubject& service) const {
   const WallMs reported = find_or(heard_, service, WallMs{0});
   if (service.type != WorkSubject::Type::group) return reported;

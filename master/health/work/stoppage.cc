@@ -19,10 +19,10 @@ std::string_view Stoppage::health_code_of(const WorkAlarm& alarm) {
     case fills_bytes:
     case fills_names:
       return alarm.subject.type == WorkSubject::Type::cluster ? "GFS_CLUSTER_NEARLY_FULL" : "GFS_QUOTA_NEARLY_FULL";
-    case unfinished_upgrade:
+    case unfinished_upgrade:  // may be stored, but no detector raises it
       break;
   }
-  return "GFS_UPGRADE_UNFINISHED";
+  return "GFS_VERSIONS_DIFFER";
 }
 
 }  // namespace gfs::master

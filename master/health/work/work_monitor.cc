@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/runtime/chores.h"
-#include "master/health/work/upgrade_timer.h"
 #include "master/log/monitoring/cluster_metrics.h"
 
 namespace gfs::master {
@@ -39,7 +38,7 @@ Task<> WorkMonitor::run() {
     co_await sleep_for_chore(executor_, kReviewEvery);
     if (!from_.state.work().services().empty()) co_await lags_.find_oldest();
     (void)stoppages();
-    if (upgrade_ || needs_entry_ || !changes_.empty() || raised_ != from_.state.work().alarms())
+    if (needs_entry_ || !changes_.empty() || raised_ != from_.state.work().alarms())
       (void)co_await write_log().outcome();
   }
 }
@@ -65,7 +64,6 @@ void WorkMonitor::review() {
   overdue_.review(review);
   review_dead_letters(review);
   forecast_.review(review);
-  upgrade_ = review_upgrade(review, led);
   limit(review.found);
   needs_entry_ = review.needs_entry();
   changes_ = std::move(review.changes);
@@ -120,12 +118,6 @@ NoteWorkOp WorkMonitor::unlogged() const {
 
 // The op describes the state that was reviewed. It is dropped if a report or an operator has changed the records since.
 Task<> WorkMonitor::write_log() {
-  if (upgrade_) {
-    const NoteAlertOp op = *upgrade_;
-    (void)co_await from_.journal.commit(op);
-    co_return;
-  }
-  if (from_.state.level() < kLevelOfWorkRecords) co_return;
   NoteWorkOp op = unlogged();
   if (op.parts() == 0 && !needs_entry_) co_return;
   const WorkRecords& work = from_.state.work();

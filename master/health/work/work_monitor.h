@@ -1,7 +1,7 @@
 // WorkMonitor: the stoppages of its users' work that health reports. It runs the detectors of this directory once a second,
 // and logs the alarms that they raise and clear. A new leader starts with the logged ones.
 //
-// Health shows what the detectors find, also if the log accepts nothing because of its level or a full disk.
+// Health shows what the detectors find, also if the log accepts nothing because of a full disk.
 //
 // Owned by Leadership; lives on its loop.
 #pragma once
@@ -81,7 +81,6 @@ class WorkMonitor {
   std::vector<Stoppage> stoppages_;
   WorkReview::Raised raised_;
   std::vector<ServiceChange> changes_;
-  std::optional<NoteAlertOp> upgrade_;
   bool needs_entry_ = false;
 };
 

@@ -36,7 +36,6 @@ Task<bus::Done> WorkReports::set_expected(bus::SetExpected ask, bus::Caller call
 
 Task<bus::Done> WorkReports::report_worker(bus::ReportWorker ask, bus::Caller /*caller*/) {
   co_await check_due_time(ask.due_ms);
-  if (state_.level() < kLevelOfWorkRecords) co_await fail(Code::unknown_kind, "the upgrade is not finalized");
   ServiceChange change{.subject = WorkSubject::group(ask.inode, std::move(ask.group)), .due = ask.due_ms};
   if (!subject_exists(state_, change.subject)) co_return bus::Done{};
   if (std::ranges::count(left_, ask.member) == 0) {
@@ -87,7 +86,7 @@ Task<bus::ReportWatcher::Reply> WorkReports::report_watcher(bus::ReportWatcher a
                        .patterns = std::move(ask.patterns),
                        .path = std::move(filter.path)};
   co_await record(std::move(change), ask.dead_letters);
-  co_return bus::ReportWatcher::Reply{state_.level() >= kLevelOfWorkRecords};
+  co_return bus::ReportWatcher::Reply{true};
 }
 
 Task<> WorkReports::note_gateway(bus::ReportGateway report, bus::Caller caller) {
@@ -97,8 +96,7 @@ Task<> WorkReports::note_gateway(bus::ReportGateway report, bus::Caller caller) 
     return one.first.type == gateway.type && one.first.scope == gateway.scope && one.first != gateway;
   });
   if (std::cmp_greater_equal(others, kGatewaysInScopeMax)) co_return;
-  // An older gateway, after a rollback, would not announce its end.
-  const bool is_running = !report.stopping && !report.version.empty();
+  const bool is_running = !report.stopping;
   if (is_running) monitor_.note_heard(gateway);
   using enum WorkService::Presence;
   co_await record({.subject = gateway, .has_presence = true, .presence = is_running ? running : stopped});
@@ -106,7 +104,6 @@ Task<> WorkReports::note_gateway(bus::ReportGateway report, bus::Caller caller) 
 
 // While another report is on its way into the log, the records do not show whether this one changes anything.
 Task<> WorkReports::record(ServiceChange change, std::uint32_t dead_letters) {
-  if (state_.level() < kLevelOfWorkRecords) co_return;
   const WorkRecords& work = state_.work();
   if (dead_letters == 0 && in_flight_ == 0 && work.changed(change, 0) == work.service(change.subject)) co_return;
   NoteWorkOp op;

@@ -2,8 +2,8 @@
 //
 //   DATA/endorsements   one in each line (bus/security/endorsement.h)
 //
-// They are not in the log. Each one proves itself, so masters simply exchange them (GroupSurvey), and a cluster has them
-// before `upgrade finalize`. A backup contains them.
+// They are not in the log. Each one proves itself, so masters simply exchange them (GroupSurvey). A backup
+// contains them.
 //
 // Owned by Replica; lives on its loop.
 #pragma once

@@ -8,6 +8,7 @@
 #include "bus/dial_errors.h"
 #include "bus/embedded_address.h"
 #include "bus/messages/cluster/log_seen.h"
+#include "bus/protocol.h"
 #include "master/log/consensus/machine_name.h"
 
 namespace gfs::master {
@@ -17,7 +18,6 @@ namespace {
 constexpr Duration kSurveyTick = 200ms, kSurveyEvery = 2s;
 // With the handshake, over a long link. A dial that gets no answer fails sooner.
 constexpr Duration kSurveyAnswerTime = 6s;
-constexpr Duration kOlderRelease = 60s;  // after the answer of a master that does not know the question
 constexpr Duration kRemovalLogged = 60s;
 constexpr std::size_t kRumoursMax = 32;
 
@@ -60,20 +60,26 @@ bool GroupSurvey::is_outgrown() const {
 
 void GroupSurvey::watch_quorum() {
   const std::set<bus::Address> others = other_masters();
-  std::erase_if(silent_, [&](const bus::Address& address) { return !others.contains(address); });
+  std::erase_if(silent_, [&](const auto& one) { return !others.contains(one.first); });
   const raft::Members& members = group_.raft().members();
   QuorumWatch::View view{group_.current(), members.voters.size(), {}};
   for (const bus::MasterInfo& one : state_.masters()) {
     const bus::Address address = group_.address_of(one.id);
     if (removed_ || !members.votes(one.id) || !silent_.contains(address)) continue;
     const std::string name = machine_name(state_, one);
-    view.silent.push_back(name.empty() ? address : name);
+    const Silence why = silent_.at(address);
+    std::vector<std::string>& names = why == Silence::older   ? view.older
+                                      : why == Silence::newer ? view.newer
+                                                              : view.silent;
+    names.push_back(name.empty() ? address : name);
   }
   const QuorumWatch::News news = quorum_.observe(view, now());
   if (news == QuorumWatch::News::restored) log::info("quorum_restored", {{"leader", group_.leader()}});
   if (news == QuorumWatch::News::lost) {
-    log::error("quorum_lost", {{"why", quorum_.loss()},
-                               {"then", "start them; if they are permanently lost, see docs/operations/recovery.md"}});
+    const char* then = view.silent.empty()
+                           ? "finish the upgrade; this master waits, and has changed nothing"
+                           : "start them; if they are permanently lost, see docs/operations/recovery.md";
+    log::error("quorum_lost", {{"why", quorum_.loss()}, {"then", then}});
   }
 }
 
@@ -104,10 +110,7 @@ void GroupSurvey::spawn_if_due(const bus::Address& address, bool soon, Task<> qu
   Asked& asked = at->second;
   if (asked.running || (!fresh && !soon)) return;
   asked = {true, now() + kSurveyEvery};
-  questions_.spawn(std::move(question), [this, &asked](const Result<>& answered) {
-    asked.running = false;
-    if (!answered && answered.error().code == Code::unknown_kind) asked.next = now() + kOlderRelease;
-  });
+  questions_.spawn(std::move(question), [&asked](const Result<>& /*answered*/) { asked.running = false; });
 }
 
 Task<> GroupSurvey::ask_server(ServerId server, bus::Address address) {
@@ -134,10 +137,12 @@ Task<> GroupSurvey::ask_master(bus::Address address) {
   const bus::CallOptions options{kSurveyAnswerTime};
   const Result<bus::MeetMaster::Reply> said =
       co_await endpoint_.call(bus::Peer::at(address), question, options).outcome();
-  if (said || said.error().cause == Cause::reported) {
+  if (!said && said.error().cause == Cause::other_protocol) {
+    silent_[address] = bus::peer_is_newer(said.error()) ? Silence::newer : Silence::older;
+  } else if (said || said.error().reported) {
     silent_.erase(address);
   } else {
-    silent_.insert(address);
+    silent_[address] = Silence::no_answer;
   }
   if (!said) co_return co_await ask_for_introduction(address, bus::kMaster, said.error());
   group_.note_epoch(said->epoch, "the master at " + address);

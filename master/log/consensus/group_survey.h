@@ -57,6 +57,8 @@ class GroupSurvey {
     Instant next{};
   };
 
+  enum class Silence : std::uint8_t { no_answer, older, newer };
+
   Instant now() const { return endpoint_.executor().now(); }
   std::set<bus::Address> other_masters() const;
   // Asks the nodes that are due. `soon`: the masters, also if they were asked a moment ago.
@@ -76,8 +78,8 @@ class GroupSurvey {
   Keys* const keys_;
   const bus::Address hint_;
   std::map<bus::Address, Asked> asked_;
-  std::set<bus::Address> rumoured_;  // where other masters say that members are
-  std::set<bus::Address> silent_;    // the masters that did not answer the latest question
+  std::set<bus::Address> rumoured_;         // where other masters say that members are
+  std::map<bus::Address, Silence> silent_;  // the masters that did not answer the latest question
   QuorumWatch quorum_;
   bool removed_ = false;
   Instant removal_logged_{};

@@ -85,8 +85,6 @@ Task<Identity> join_group(Disk& disk, VoteFile& votes, LogStore& log, bus::Endpo
     Result<Identity> joined = co_await try_to_join(disk, votes, log, endpoint, leader, newcomer).outcome();
     if (joined) co_return std::move(*joined);
     Error& error = joined.error();
-    if (error.code == Code::unknown_kind)
-      co_await fail(Code::wrong_version, "the master at {} does not accept other masters: {}", leader, error.message);
     // A master that is behind does not know this key yet.
     const bool too_early = bus::is_key_refused(error) && ++refusals <= kRefusalsMax;
     if (!join_is_retryable(error.code) && !too_early) co_await std::move(joined);

@@ -23,7 +23,7 @@ struct Newcomer {
 
 // Waits for the group's leader, and asks it to add this master. Afterwards the directory has an identity, an empty log
 // and a membership. A retry after a crash uses the same master id.
-//   refused, in_use, conflict: the leader rejects this master; wrong_version: the masters do not support groups
+//   refused, in_use, conflict: the leader rejects this master
 Task<Identity> join_group(Disk& disk, VoteFile& votes, LogStore& log, bus::Endpoint& endpoint, Newcomer newcomer);
 
 // Checks, without changing anything, that the leader would let a new master replace `before`. Waits a limited time for

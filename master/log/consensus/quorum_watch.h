@@ -20,7 +20,8 @@ class QuorumWatch {
   struct View {
     bool has_leader = false;
     std::size_t voters = 0;
-    std::vector<std::string> silent;  // the names of the voters that do not answer
+    std::vector<std::string> silent;                  // the names of the voters that do not answer
+    std::vector<std::string> older = {}, newer = {};  // and of those that have another protocol number
   };
 
   // Returns what should be logged.

@@ -138,7 +138,7 @@ RESTRICTED = [
     Row("s3 key add s3-{n} --bucket {n} --secret {local}/s3.secret", r"AWS_SECRET_ACCESS_KEY=\S+"),
     Row("s3 public {n} on --secret {local}/s3.secret"),
     Row("s3 public {n} off"),
-    Row("upgrade finalize", statuses=(UNAVAILABLE,), timeout=1),  # it needs a reply from every master
+    Row("upgrade finalize", statuses=(CONFLICT,), timeout=20),  # it needs a reply from every node
     Row("repair status"),
     Row("repair ls"),
     Row("repair pause"),

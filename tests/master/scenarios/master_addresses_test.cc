@@ -11,9 +11,8 @@ using testing::Not;
 
 class AddressesTest : public ChunksTest {
  protected:
-  FakeServer& add(std::uint8_t number, bool named = true, bus::Bus::Ends ends = {}) {
+  FakeServer& add(std::uint8_t number, bus::Bus::Ends ends = {}) {
     servers.push_back(std::make_unique<FakeServer>(world, number));
-    servers.back()->named = named;
     servers.back()->ends = std::move(ends);
     return *servers.back();
   }
@@ -45,17 +44,8 @@ TEST_F(AddressesTest, AnAddressThatLeadsToAnotherServerIsRefused) {
   EXPECT_THAT(codes(), Not(Contains("GFS_SERVERS_REFUSED")));
 }
 
-TEST_F(AddressesTest, OlderServersShareNoAddressWithALiveOne) {
-  FakeServer& first = add(1, false);
-  ASSERT_TRUE(joins(first));
-  FakeServer& second = add(2, false);
-  second.advertise = first.control;
-  EXPECT_EQ(refusal(second).code, Code::in_use);
-  EXPECT_TRUE(joins(add(3, false))) << "any answer counts for that of an older server";
-}
-
 TEST_F(AddressesTest, LoopbackIsRefusedFromAnotherMachineWithWhatToSet) {
-  FakeServer& far = add(1, true, {"10.0.0.2", "10.0.0.1"});
+  FakeServer& far = add(1, {"10.0.0.2", "10.0.0.1"});
   far.advertise = "tcp://127.0.0.1:7510";
   const Error error = refusal(far);
   EXPECT_EQ(error.code, Code::invalid_argument);
@@ -65,9 +55,9 @@ TEST_F(AddressesTest, LoopbackIsRefusedFromAnotherMachineWithWhatToSet) {
 
 TEST_F(AddressesTest, ServersTellTheMasterWhereItsMachineIs) {
   EXPECT_EQ(call(bus::Hello{"test"}).value().host, "");
-  ASSERT_TRUE(joins(add(1, true, {"127.0.0.1", "127.0.0.1"})));
+  ASSERT_TRUE(joins(add(1, {"127.0.0.1", "127.0.0.1"})));
   EXPECT_EQ(call(bus::Hello{"test"}).value().host, "");
-  ASSERT_TRUE(joins(add(2, true, {"10.0.0.2", "10.0.0.1"})));
+  ASSERT_TRUE(joins(add(2, {"10.0.0.2", "10.0.0.1"})));
   EXPECT_EQ(call(bus::Hello{"test"}).value().host, "10.0.0.1");
 }
 
@@ -95,13 +85,13 @@ TEST_F(AddressesTest, AServerThatNobodyReachesIsNotUpUntilItIsReached) {
 }
 
 TEST_F(AddressesTest, AMasterBehindTheSameFirewallIsNoWitness) {
-  FakeServer& local = add(1, true, {"10.0.0.1", "10.0.0.1"});
+  FakeServer& local = add(1, {"10.0.0.1", "10.0.0.1"});
   ASSERT_TRUE(joins(local));
-  ASSERT_TRUE(joins(add(2, true, {"10.0.0.2", "10.0.0.1"})));
+  ASSERT_TRUE(joins(add(2, {"10.0.0.2", "10.0.0.1"})));
   servers[1]->unreachable.insert(local.control);
   world.clock.run_for(60s);
   EXPECT_EQ(state_of(local.id), "up") << "the one server that cannot connect may be at fault";
-  ASSERT_TRUE(joins(add(3, true, {"10.0.0.3", "10.0.0.1"})));
+  ASSERT_TRUE(joins(add(3, {"10.0.0.3", "10.0.0.1"})));
   servers[2]->unreachable.insert(local.control);
   EXPECT_TRUE(wait([&] { return state_of(local.id) == "suspect"; }, 25s));
   EXPECT_THAT(codes(), Contains("GFS_SERVERS_UNREACHABLE"));

@@ -52,19 +52,6 @@ TEST_F(AlertsTest, ACodeIsToldOnceRepeatedAndEnded) {
   EXPECT_EQ(told_within(40s), "-GFS_SERVERS_LOST");
 }
 
-TEST_F(AlertsTest, AnOlderChunkserverIsNamedUntilItIsUpgraded) {
-  FakeServer& server = *servers[2];
-  server.name = "pi3";
-  for (const bool is_upgraded : {false, true}) {
-    server.die();
-    server.punches = is_upgraded;
-    server.live();
-    world.clock.run_for(10s);
-    const std::vector<std::string> older = call(bus::Diagnose{}).value().older_clients;
-    EXPECT_EQ(fmt::format("{}", fmt::join(older, ", ")), is_upgraded ? "" : "the chunkserver pi3 (version <0.7.0)");
-  }
-}
-
 TEST_F(AlertsTest, ACursorThatIsOverdueRaisesAnAlert) {
   const bus::SetCursor start{.name = "mirror:yard", .from = bus::ReadFrom::now, .due_ms = 60'000};
   bus::SetCursor report{.name = start.name, .from = bus::ReadFrom::cursor, .has_note = true, .note = "no link"};

@@ -100,6 +100,17 @@ TEST_F(OneClusterTest, RecoverAloneBesideALivingGroupChangesNothing) {
   EXPECT_TRUE(ask(bus::CreateFile{"/new"})) << "it is still a member";
 }
 
+TEST_F(OneClusterTest, RecoverAloneDoesNotTakeAnotherVersionForDead) {
+  kill(*nodes[1]);
+  kill(*nodes[2]);
+  witness.die();
+  base.protocol = bus::kProtocolVersion + 1;
+  recover_alone = true;
+  const Result<> recovered = start(*nodes[2], false);
+  ASSERT_FALSE(recovered);
+  EXPECT_THAT(recovered.error().message, HasSubstr("running another version"));
+}
+
 TEST_F(OneClusterTest, AMajorityThatLacksEntriesWaitsForTheMasterThatHasThem) {
   kill(*nodes[1]);
   const SimPlatter::Image image = nodes[2]->platter.image();

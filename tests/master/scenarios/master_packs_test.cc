@@ -13,12 +13,6 @@ using File = bus::FinishPack::File;
 class MasterPacksTest : public ChunksTest {
  protected:
   MasterPacksTest() { add_servers(3); }
-  void update_servers() {
-    for (auto& one : servers) {
-      one->copies_parts = true;
-      restart(*one);
-    }
-  }
   // A pack with a chunk that was written to.
   InodeId make_pack() {
     const InodeId pack = call(bus::BeginFile{"/pack"}).value().inode;
@@ -37,16 +31,7 @@ class MasterPacksTest : public ChunksTest {
   ChunkHandle handle;
 };
 
-TEST_F(MasterPacksTest, IsRefusedWhileAServerIsTooOld) {
-  const InodeId pack = make_pack();
-  const Result<bus::FinishPack::Reply> refused = call(bus::FinishPack{pack, {{"/a", 0, 10}}});
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().code, Code::unavailable);
-  EXPECT_EQ(call(bus::Stat{"/a"}).error().code, Code::not_found);
-}
-
 TEST_F(MasterPacksTest, EachFileHasItsPartOfOneChunk) {
-  update_servers();
   const InodeId pack = make_pack();
   const bus::FinishPack::Reply named = name(pack, {{"/a", 0, 10}, {"/b", 10, 20}, {"/x/c", 30, 5}, {"/d", 35, 5}});
   EXPECT_EQ(named.done, 2u);
@@ -71,7 +56,6 @@ TEST_F(MasterPacksTest, EachFileHasItsPartOfOneChunk) {
 }
 
 TEST_F(MasterPacksTest, AWriterAndAnOldReaderGetAChunkOfTheirOwn) {
-  update_servers();
   const InodeId pack = make_pack();
   ASSERT_EQ(name(pack, {{"/a", 0, 10}, {"/b", 10, 20}, {"/c", 30, 5}}).done, 3u);
   const Result<bus::ChunkLayout> own = call_until_ok(bus::LocateForWrite{call(bus::Stat{"/b"}).value().inode, 0});
@@ -93,7 +77,6 @@ TEST_F(MasterPacksTest, AWriterAndAnOldReaderGetAChunkOfTheirOwn) {
 }
 
 TEST_F(MasterPacksTest, TheLastFilesOfAPackMoveToANewOne) {
-  update_servers();
   const InodeId pack = make_pack();
   std::vector<File> files;
   for (std::uint64_t i = 0; i < 20; ++i) files.push_back({"/" + std::to_string(i), 5 * i, 5});
@@ -109,7 +92,6 @@ TEST_F(MasterPacksTest, TheLastFilesOfAPackMoveToANewOne) {
 }
 
 TEST_F(MasterPacksTest, AFileLeavesItsPackTogetherWithItsSnapshots) {
-  update_servers();
   ASSERT_EQ(name(make_pack(), {{"/small", 0, 10}, {"/large", 10, 90}}).done, 2U);
   ASSERT_TRUE(call(bus::CreateSnapshot{"/small", "/copy"}));
   ASSERT_TRUE(call(bus::Remove{"/large", false, true}));
@@ -124,7 +106,6 @@ TEST_F(MasterPacksTest, APackThatABackupNeedsIsKeptUntilTheNextBackup) {
     ASSERT_EQ(call(bus::ReadBackup{begun.backup, 0}).value().payload.size(), begun.size);
     if (stored) ASSERT_TRUE(call(bus::ReadBackup{begun.backup, begun.size}));
   };
-  update_servers();
   ASSERT_EQ(name(make_pack(), {{"/small", 0, 10}, {"/large", 10, 90}}).done, 2U);
   back_up(true);
   ASSERT_TRUE(call(bus::Remove{"/large", false, true}));
@@ -139,7 +120,6 @@ TEST_F(MasterPacksTest, APackThatABackupNeedsIsKeptUntilTheNextBackup) {
 }
 
 TEST_F(MasterPacksTest, FullDisksCompactSoonerAndGiveUpTheBackupLast) {
-  update_servers();
   ASSERT_EQ(name(make_pack(), {{"/a", 0, 30}, {"/b", 30, 30}, {"/gone", 60, 40}}).done, 3U);
   const bus::BeginBackup::Reply begun = call(bus::BeginBackup{}).value();
   ASSERT_TRUE(call(bus::ReadBackup{begun.backup, begun.size}));
@@ -160,7 +140,6 @@ TEST_F(MasterPacksTest, FullDisksCompactSoonerAndGiveUpTheBackupLast) {
 }
 
 TEST_F(MasterPacksTest, ASnapshotSharesThePartsOfAPack) {
-  update_servers();
   ASSERT_TRUE(call(bus::MakeDirectory{"/d"}));
   const InodeId pack = make_pack();
   ASSERT_EQ(name(pack, {{"/d/a", 0, 10}, {"/d/b", 10, 20}}).done, 2u);

@@ -109,6 +109,16 @@ TEST_F(RestoreTest, MostServersMustSayThatThereIsNoMaster) {
   EXPECT_TRUE(again) << again.error().text();
 }
 
+TEST_F(RestoreTest, AServerOfAnotherVersionIsNotTakenForDead) {
+  Backup backup = *back_up();
+  backup.master_is_off = true;
+  servers[1]->endpoint().set_protocol(bus::kProtocolVersion - 1);
+  const Result<> started = restore(std::make_shared<const Backup>(backup));
+  ASSERT_FALSE(started);
+  EXPECT_EQ(started.error().code, Code::refused);
+  EXPECT_THAT(started.error().message, HasSubstr("another version"));
+}
+
 TEST_F(RestoreTest, ADirectoryInUseIsRefused) {
   make_file("/a");
   const Result<> started = restore(back_up(), false);

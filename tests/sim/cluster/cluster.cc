@@ -219,6 +219,7 @@ void Cluster::run_master(int number) {
   }
   settings.log_reserve = plan_.log_reserve;
   settings.send_alert = send_alert;
+  settings.protocol = protocol;
   if (!plan_.default_settings) apply_plan(plan_, settings);
   if (number == 0) settings.adopt_epoch = std::exchange(adopt_epoch, std::nullopt);
   settings.on_server_state = on_server_state;
@@ -278,6 +279,7 @@ void Cluster::run_chunkserver(int number) {
   settings.listen.data = "tcp://" + host + ":7511";
   settings.gossip = *bus::gossip_at(settings.listen.control);
   settings.staging_max = plan_.staging_max;
+  settings.protocol = protocol;
   if (plan_.default_settings) {
     settings.name = machine.host;
   } else {

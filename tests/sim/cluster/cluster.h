@@ -76,6 +76,8 @@ class Cluster {
   void move_chunkserver(int number, const std::string& address);
   // The host in --listen of chunkservers, from their next start on; empty: the machine's own.
   std::string listen_host;
+  // The protocol number of the daemons that start from now on, which imitates another version of gfs.
+  std::uint32_t protocol = bus::kProtocolVersion;
   // Sets the machine's wall clock forward or back.
   void step_wall(const std::string& host, Duration by);
   // Copies the first master's directory, and, while the master is dead, restores such a copy.

@@ -141,7 +141,7 @@ Error too_few_members(const Situation& situation, const NextConfiguration& next)
               {}};
   for (const MemberStatus& member : situation.members) {
     if (member.full && contains(next.dropped, member.server))
-      error.why.push_back({fmt::format("server {}", member.server), "no_space: its disks are full"});
+      error.why.push_back({fmt::format("server {}", member.server), "its disks are full", Code::no_space});
   }
   if (next.members.size() + error.why.size() < situation.minimum) error.why.clear();
   return error;

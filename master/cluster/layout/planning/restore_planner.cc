@@ -59,8 +59,7 @@ bool RestorePlanner::has_grown(ChunkHandle handle, const Chunk& chunk) const {
 }
 
 SetSizeOp RestorePlanner::growth_op(InodeId file, std::uint64_t size) const {
-  const bool keeps_mtime = !sizes_updated_ && !state_.epoch_confirmed() && file <= inodes_of(state_.epoch()) &&
-                           state_.level() >= kLevelOfObjects;
+  const bool keeps_mtime = !sizes_updated_ && !state_.epoch_confirmed() && file <= inodes_of(state_.epoch());
   return {.inode = file, .size = size, .evidence = keeps_mtime ? WriteEvidence::lost_log() : WriteEvidence()};
 }
 
@@ -72,7 +71,7 @@ bool RestorePlanner::is_restoring(ChunkHandle handle, const Chunk& chunk) const 
 
 bool RestorePlanner::is_short(const Chunk& chunk, std::uint64_t length) const {
   const Inode* file = state_.names().inode(chunk.inode);
-  if (file == nullptr || chunk.references > 1 || state_.level() < kLevelOfOrigins) return false;
+  if (file == nullptr || chunk.references > 1) return false;
   if (chunk.sealed) return length < chunk.sealed_length;
   return length < state_.chunk_size() && chunk.index * state_.chunk_size() + length < file->size;
 }
@@ -86,7 +85,8 @@ bool RestorePlanner::enough_reported(Instant now) const {
     if (server != nullptr && server->reported) ++reported;
   }
   const Duration waited = now - started_;
-  if (waited < settings_.join_time) return false;
+  // A server that is refused for its version may have newer data, and reports it after its upgrade.
+  if (waited < settings_.join_time || servers_.any_other_version(now)) return false;
   if (known_servers == reported || waited >= settings_.wait_max) return true;
   return waited >= settings_.most_time && reported * 100 >= known_servers * 95;
 }
@@ -114,7 +114,7 @@ RestorePlanner::Finding RestorePlanner::find(ChunkHandle handle, const Chunk& ch
       awaits_search() && state_.restored().is_unsettled() && !journals_of(state_.names(), chunk.inode).empty();
   // A copy raises the version before it replaces the chunk, and the backup may have only the first of these steps.
   const bool copy_in_doubt = awaits_search() && chunk.shared() && configuration.version > chunk.frozen &&
-                             state_.level() >= kLevelOfOrigins && !state_.names().packs().contains(chunk.inode);
+                             !state_.names().packs().contains(chunk.inode);
   // A snapshot must not copy the description of an object before the search has checked it.
   if (members_have_it && !journal_in_doubt && !copy_in_doubt &&
       (chunk.references > 1 || check_description(chunk.inode)))

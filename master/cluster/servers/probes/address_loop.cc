@@ -41,7 +41,7 @@ void AddressLoop::start_due_checks() {
     if (watch.in_progress || now < watch.next) continue;
     watch.in_progress = true;
     const Duration time = watch.failures > 0 ? kReprobeTimeout : AddressProbe::kTime;
-    group_.spawn(check(id, {id, known->second.control, server.named}, time));
+    group_.spawn(check(id, {id, known->second.control}, time));
   }
 }
 

@@ -63,9 +63,8 @@ std::vector<ServerId> AddressProbe::choose_probers(const Subject& subject) {
   const Instant now = endpoint_.executor().now();
   std::vector<ServerId> probers;
   for (const auto& [id, one] : servers_.all()) {
-    // An unreachable server can still probe others. An older server is skipped if there is an id to check, as it
-    // cannot.
-    if (id != subject.server && servers_.speaks(id, now) && (one.named || !subject.named)) probers.push_back(id);
+    // An unreachable server can still probe others.
+    if (id != subject.server && servers_.speaks(id, now)) probers.push_back(id);
   }
   const std::size_t wanted = std::min(probers.size(), kMembers);
   for (std::size_t i = 0; i < wanted; ++i)
@@ -87,7 +86,7 @@ Task<> AddressProbe::from_server(ServerId prober, Subject subject, Duration time
     co_return;
   }
   // Only an error that the server reports counts: the connection between the master and that server may be broken.
-  const bool denied = answer.error().code == Code::unreachable && answer.error().cause == Cause::reported;
+  const bool denied = answer.error().code == Code::unreachable && answer.error().reported;
   co_await fail(denied ? Code::unreachable : Code::unavailable, "{} cannot be reached from server {}: {}",
                 subject.address, prober, answer.error().message);
 }
@@ -119,9 +118,9 @@ Task<> AddressProbe::from_here(Subject subject) {
 }
 
 Result<> AddressProbe::is_subject(const Subject& subject, ServerId answered) {
-  if (answered == subject.server || (answered.nil() && !subject.named)) return {};
+  if (answered == subject.server) return {};
   PROBE("another server answered at an advertised address");
-  const std::string other = answered.nil() ? "an older server" : "server " + answered.text();
+  const std::string other = answered.nil() ? "a node that is no chunkserver" : "server " + answered.text();
   return fail(Code::unreachable, "{} does not lead to server {}: {} answers there", subject.address, subject.server,
               other);
 }

@@ -1,8 +1,7 @@
 // AddressProbe: whether a server answers at the address that it advertises, seen from other machines.
 //
 // A server may not notice that its address is wrong: 127.0.0.1 works only locally, and another machine may have taken
-// over the address. Other servers and the master therefore connect to it, and check the server id in the reply. Older
-// servers do not send their id, so any reply is accepted from them.
+// over the address. Other servers and the master therefore connect to it, and check the server id in the reply.
 //
 // The number of concurrent probes is limited, in case many servers start at the same time.
 //
@@ -24,7 +23,6 @@ class AddressProbe {
   struct Subject {
     ServerId server;
     bus::Address address;
-    bool named = false;  // the server sends its id in replies
   };
   static constexpr Duration kTime = 1s;
   static constexpr std::uint64_t kAtOnce = 32;

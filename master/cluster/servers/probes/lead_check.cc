@@ -77,15 +77,15 @@ Task<bool> LeadCheck::ask(ServerId server) {
   options.deadline = listening_ ? kLaterAnswerTime : kAnswerTime;
   Result<bus::AskLogSeen::Reply> said =
       co_await endpoint_.call(bus::Peer::at(address), std::move(question), options).outcome();
-  // An older version does not support the request, and reports its position when it registers.
-  const bool old = !said && said.error().code == Code::unknown_kind;
+  // Such a server runs, but cannot say what it has seen. Later rounds ask it again, and it tells when it registers.
+  if (!said && said.error().cause == Cause::other_protocol) co_return true;
   if (!said && epoch_of_ && bus::is_key_failure(said.error())) {
     const std::uint64_t epoch = co_await epoch_of_(address);
     if (epoch > log_.position().epoch) said = bus::AskLogSeen::Reply{server, {epoch}, {}};
   }
-  if (!said && !old) co_return false;
+  if (!said) co_return false;
   answered_.insert(server);
-  if (old || said->server != server) co_return true;
+  if (said->server != server) co_return true;
   const LogComparison log = compare_log(log_, said->seen);
   // Once this master listens, the master that the server reports may be this master itself.
   const bool led = !said->master.empty() && !listening_;

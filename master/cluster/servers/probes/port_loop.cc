@@ -63,15 +63,11 @@ void PortLoop::note_delays(const bus::Heartbeat& beat) {
 
 bool PortLoop::takes_part(ServerId server) const {
   const auto known = state_.servers().find(server);
-  return known != state_.servers().end() && !bus::is_embedded(known->second.control) && !older_.contains(server) &&
-         !servers_.gone(server, now()) && !servers_.find(server)->left;
+  return known != state_.servers().end() && !bus::is_embedded(known->second.control) && !servers_.gone(server, now()) &&
+         !servers_.find(server)->left;
 }
 
 void PortLoop::update_paths() {
-  std::erase_if(older_, [this](const auto& one) {
-    const Server* server = servers_.find(one.first);
-    return server == nullptr || server->session != one.second;
-  });
   std::vector<ServerId> ring;
   for (const auto& [id, server] : servers_.all()) {
     const bool obeys = server.reported || server.reported_to.value != 0;  // it knows that this master leads
@@ -83,7 +79,6 @@ void PortLoop::update_paths() {
 Task<PathTable::Outcome> PortLoop::probe(PathTable::Probe due) {
   using enum PathTable::Outcome;
   const auto [from, to] = due.path;
-  const SessionId sender = servers_.find(from)->session, receiver = servers_.find(to)->session;
   const KnownServer& known = state_.servers().at(to);
   // A link that drops large packets can stall a connection, and must not count as repaired when small ones pass.
   bus::ProbePorts ask{{to, known.control, known.data, {}}, due.broken};
@@ -93,9 +88,7 @@ Task<PathTable::Outcome> PortLoop::probe(PathTable::Probe due) {
       co_await endpoint_.call(std::move(prober), std::move(ask), options).outcome();
   if (reply) co_return reply->arrived ? open : reply->busy ? busy : data_blocked;
   // The connection between the master and the sender says nothing about the path.
-  if (reply.error().cause != Cause::reported) co_return unknown;
-  if (reply.error().code == Code::unknown_kind) older_[from] = sender;
-  if (reply.error().code == Code::wrong_version) older_[to] = receiver;
+  if (!reply.error().reported) co_return unknown;
   co_return reply.error().code == Code::unreachable ? control_blocked : unknown;
 }
 

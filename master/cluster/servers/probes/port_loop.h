@@ -2,8 +2,7 @@
 //
 // Such a server sends heartbeats, and writes through it even succeed, but only after timeouts. The loop has chunkservers
 // probe each other (path_table.h), and passes the faults (port_faults.h) to ImpairedServers, for placement and health.
-// Only probes are evidence, so a client with a firewall of its own cannot put the blame on a server. Servers of versions
-// without the probe take no part.
+// Only probes are evidence, so a client with a firewall of its own cannot put the blame on a server.
 //
 // This is soft state. A new leader probes all servers at once.
 //
@@ -50,7 +49,6 @@ class PortLoop {
   // State.
   PathTable paths_;
   std::vector<PortFault> faults_;
-  std::map<ServerId, SessionId> older_;  // the sessions whose version lacks the probe
   TaskGroup probes_;
 };
 

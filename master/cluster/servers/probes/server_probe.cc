@@ -46,7 +46,7 @@ Task<ServerProbe::Answer> ServerProbe::dial(ServerId server, Duration time, bool
       code == Code::cancelled) {
     co_return Answer::silent;
   }
-  if (code != Code::unreachable) co_return Answer::alive;
+  if (code != Code::unreachable || answer.error().cause == Cause::other_protocol) co_return Answer::alive;
   // An unknown name or a missing route says nothing about the process.
   if (!bus::is_refused(answer.error())) co_return Answer::silent;
   // A heartbeat that came meanwhile is newer.

@@ -1,6 +1,7 @@
 #include "master/cluster/servers/probes/takeover_check.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,10 +19,11 @@ constexpr Duration kNobodyTime = 3s, kPause = 200ms;
 constexpr std::size_t kAtOnce = 64;
 
 struct TakeoverReplies {
-  std::size_t answers = 0, unsure = 0;
+  std::size_t answers = 0;
   std::uint64_t epoch = 0;
   std::string master;  // the address of an active master, if any
   ServerId server;
+  std::optional<Error> other_protocol;
 };
 
 Task<bus::AskLogSeen::Reply> ask(bus::Endpoint& endpoint, bus::Address server) {
@@ -38,7 +40,7 @@ Task<TakeoverReplies> ask_all(bus::Endpoint& endpoint, std::vector<bus::Address>
     for (std::size_t j = i; j < std::min(servers.size(), i + kAtOnce); ++j) batch.push_back(ask(endpoint, servers[j]));
     const std::vector<Result<bus::AskLogSeen::Reply>> answers = co_await all_of(std::move(batch));
     for (const Result<bus::AskLogSeen::Reply>& one : answers) {
-      if (!one && one.error().code == Code::unknown_kind) ++replies.unsure;
+      if (!one && one.error().cause == Cause::other_protocol) replies.other_protocol = one.error();
       if (!one) continue;
       ++replies.answers;
       replies.epoch = std::max(replies.epoch, one->seen.epoch);
@@ -61,8 +63,8 @@ Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& s
   TakeoverReplies replies;
   while (!servers.empty()) {
     replies = co_await ask_all(endpoint, servers);
-    const bool most = (replies.answers + replies.unsure) * 2 > servers.size();
-    if (most || !replies.master.empty() || endpoint.executor().now() >= end) break;
+    const bool most = replies.answers * 2 > servers.size();
+    if (most || !replies.master.empty() || replies.other_protocol || endpoint.executor().now() >= end) break;
     co_await endpoint.executor().sleep(kPause);
   }
   if (!replies.master.empty()) {
@@ -70,19 +72,22 @@ Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& s
                   "the cluster has a master: {} answers server {}. Stop that master permanently before you replace it",
                   replies.master, replies.server);
   }
+  if (replies.other_protocol) {
+    co_await fail(Code::refused,
+                  "a chunkserver runs another version of gfs, so it cannot say whether it has a master ({}). Run the "
+                  "same version on all machines, or stop that server",
+                  replies.other_protocol->message);
+  }
   const std::uint64_t next = epoch_after(std::max(epoch, replies.epoch), state.names().inodes().last());
-  co_return TakeoverCheck{next, servers.size(), replies.answers, replies.unsure};
+  co_return TakeoverCheck{next, servers.size(), replies.answers};
 }
 
 Result<> TakeoverCheck::expect_majority() const {
   if (asked == 0 || answers * 2 > asked) return {};
-  const std::string others =
-      unsure == 0 ? "" : fmt::format(" ({} more are of an earlier release, and cannot tell)", unsure);
-  return fail(
-      Code::refused,
-      "no master answers, but only {} of {} chunkservers say that they have none{}, and a master could lead the "
-      "others. If its machine is off, or will never come back to this network: --master-is-off",
-      answers, asked, others);
+  return fail(Code::refused,
+              "no master answers, but only {} of {} chunkservers say that they have none, and a master could lead the "
+              "others. If its machine is off, or will never come back to this network: --master-is-off",
+              answers, asked);
 }
 
 }  // namespace gfs::master

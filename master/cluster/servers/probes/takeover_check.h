@@ -14,7 +14,6 @@ namespace gfs::master {
 struct TakeoverCheck {
   std::uint64_t epoch = 0;             // the log epoch to start
   std::size_t asked = 0, answers = 0;  // servers
-  std::size_t unsure = 0;              // servers whose version does not support the request
 
   // Fails with refused unless a majority confirms that it has no master. Otherwise a partitioned master could be
   // active.
@@ -22,7 +21,8 @@ struct TakeoverCheck {
 };
 
 // Queries the servers in the state, and waits 3 s if most of them do not reply. `epoch` is the state's log epoch. Fails
-// with refused, and names the master, if one is active.
+// with refused, and names the master, if one is active. Also fails with refused if a server has another protocol
+// number, because that server may follow a master of its own version.
 Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& state, std::uint64_t epoch);
 
 }  // namespace gfs::master

@@ -24,17 +24,16 @@ std::string moves_of(const PackPlan& plan) {
 const std::vector<PackedFile> kQuarterOfAHundred{{{1}, {0, 20}, 3}, {{2}, {20, 5}, 3}, {{9}, {0, 20}, 3}};
 
 TEST(PackPlan, CountsBytesAndCountsSharedBytesOnce) {
-  EXPECT_EQ(moves_of(plan_pack(kQuarterOfAHundred, 99, {})), "");
-  const PackPlan plan = plan_pack(kQuarterOfAHundred, 100, {});
-  EXPECT_EQ(moves_of(plan), "[19][2]");
+  EXPECT_EQ(moves_of(plan_pack(kQuarterOfAHundred, 99, 1)), "");
+  const PackPlan plan = plan_pack(kQuarterOfAHundred, 100, 1);
+  EXPECT_EQ(moves_of(plan), "[19 2]");
   EXPECT_EQ(plan.goal, 0U);
 }
 
 TEST(PackPlan, FilesMoveTogetherAndSoonerOnAFullDisk) {
   constexpr std::uint64_t kGiB = 1 << 30;
   const auto moves = [](std::uint64_t length, std::uint64_t percent_free) {
-    return moves_of(
-        plan_pack(kQuarterOfAHundred, length, {sparse_quarters_on({100 * kGiB, percent_free * kGiB}), true}));
+    return moves_of(plan_pack(kQuarterOfAHundred, length, sparse_quarters_on({100 * kGiB, percent_free * kGiB})));
   };
   EXPECT_EQ(moves(100, 50), "[19 2]");
   EXPECT_EQ(moves(50, 50), "");
@@ -45,7 +44,7 @@ TEST(PackPlan, FilesMoveTogetherAndSoonerOnAFullDisk) {
 }
 
 TEST(PackPlan, FollowsTheReplicaCountOfMostFiles) {
-  const PackPlan plan = plan_pack({{{1}, {0, 10}, 2}, {{2}, {10, 10}, 5}, {{3}, {20, 10}, 2}}, 30, {});
+  const PackPlan plan = plan_pack({{{1}, {0, 10}, 2}, {{2}, {10, 10}, 5}, {{3}, {20, 10}, 2}}, 30, 1);
   EXPECT_EQ(plan.goal, 2U);
   EXPECT_EQ(moves_of(plan), "[2]");
 }

@@ -34,7 +34,7 @@ TEST_F(ImpairedServersTest, EquallySlowDisksImpairNoServer) {
   EXPECT_FALSE(servers_.any(now_));
 }
 
-TEST_F(ImpairedServersTest, OlderServersDoNotCountAsFast) {
+TEST_F(ImpairedServersTest, UnmeasuredDisksDoNotCountAsFast) {
   report(0s, 0s, 2s);
   EXPECT_FALSE(servers_.any(now_));
 }

@@ -93,7 +93,7 @@ TEST_F(ServerTableTest, ANewLeaderKeepsSessionsAndAsksForReports) {
   EXPECT_EQ(replica(7), Replica::missing);
 }
 
-// The news of the new leader may be lost, or an older server does not know them.
+// The news of the new leader may be lost.
 TEST_F(ServerTableTest, AServerThatDoesNotReportToANewLeaderRegistersAgain) {
   open();
   ASSERT_TRUE(report({}).value());

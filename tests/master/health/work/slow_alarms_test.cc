@@ -4,7 +4,6 @@
 #include "base/mutant.h"
 #include "base/units.h"
 #include "master/health/work/fill_forecast.h"
-#include "master/health/work/upgrade_timer.h"
 
 namespace gfs::master {
 namespace {
@@ -94,24 +93,6 @@ TEST_F(SlowAlarms, DataThatWillExpireFillsNothing) {
   EXPECT_EQ(grow(20min, MiB), "");
   apply(SetExpiryOp{.path = "/a/b", .age = to_ms(30 * 24h)});
   EXPECT_TRUE(grow(20min, MiB).contains("the cluster has room for 100.0 MiB"));
-}
-
-TEST_F(SlowAlarms, AnUpgradeIsReportedAfterAWeekDespiteElections) {
-  apply(SetLevelOp{kLevel - 1});
-  apply(AddServerOp{.server = ServerId{{1}}, .control = "tcp://a:1", .data = "tcp://a:2"});
-  const auto is_reported = [this](Duration led) {
-    WorkReview review(state, now, led, raised);
-    if (const std::optional<NoteAlertOp> op = review_upgrade(review, led)) apply(*op);
-    return !review.found.empty();
-  };
-  EXPECT_FALSE(is_reported(10min));
-  EXPECT_TRUE(state.alerts().all().empty());
-  for (int hour = 1; hour < 7 * 24; ++hour, now += to_ms(1h)) ASSERT_FALSE(is_reported(hour % 5 * 1h)) << hour;
-  EXPECT_TRUE(is_reported(0s));
-  EXPECT_EQ(state.level(), kLevel - 1);
-  apply(SetLevelOp{kLevel});
-  EXPECT_FALSE(is_reported(0s));
-  EXPECT_TRUE(state.alerts().all().empty());
 }
 
 }  // namespace
