@@ -35,7 +35,7 @@ ClusterSpace measure_space(const ServerTable& servers, std::size_t needed, std::
   if (due.size() < needed || due.empty()) return all;  // too few servers are up, so free space would not help
   all.no_chunk_fits = fits < needed;
   all.few_fit = fits_well < needed;
-  // The missing space may be that of a server which awaits its upgrade. Only writers that would stop justify a purge then.
+  // A server that awaits its upgrade may have the missing space. Only writers that would stop justify a purge then.
   const bool awaits_space = servers.any_other_version(now);
   if (awaits_space && !all.no_chunk_fits && !(all.few_fit && expected > 0)) return all;
   // The space of a server that gets no chunks helps no writer and no copy.
