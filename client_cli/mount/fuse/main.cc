@@ -124,13 +124,13 @@ Task<> release_memory_when_idle(Executor& executor, Volume& volume) {
 }
 
 // Returns the exit status.
-int close_volume(EventLoop& loop, Volume& volume, const Options& options) {
+int close_volume(EventLoop& loop, Volume& volume, const Options& options, Volume::Ending ending) {
   // systemd sends SIGTERM right after an unmount. Only a new SIGINT shortens the wait.
   std::signal(SIGTERM, SIG_IGN);
   loop.stop();
   loop.run();  // consumes an earlier stop
   const Duration wait = volume.counters().unsent_bytes > 0 ? options.timeout.value_or(kUnsentWait) : kCloseWait;
-  const Result<> closed = loop.run(with_deadline(loop, loop.now() + wait, "the cluster", volume.close()));
+  const Result<> closed = loop.run(with_deadline(loop, loop.now() + wait, "the cluster", volume.close(ending)));
   if (closed) {
     log::info("unmounted", {{"mountpoint", options.mountpoint}});
     return 0;
@@ -160,6 +160,7 @@ int serve_mount(Options options, Settings settings, const std::optional<Backgrou
   if (!connected) return refuse_mount(options, connected.error());
 
   Result<> mounted;
+  Volume::Ending ending = Volume::Ending::unmounted;
   {
     Session session(loop, volume, notifier, options);
     const Result<std::string> cleared = prepare_mountpoint(options.mountpoint, DeadMount::detach);
@@ -175,9 +176,10 @@ int serve_mount(Options options, Settings settings, const std::optional<Backgrou
       if (!*connected) chores.spawn(log_connection(volume));
       chores.spawn(release_memory_when_idle(loop, volume));
       if (stop_signals() == 0) loop.run();
+      if (!session.is_unmounted()) ending = Volume::Ending::interrupted;
     }
   }
-  const int status = close_volume(loop, volume, options);
+  const int status = close_volume(loop, volume, options, ending);
   if (mounted) return status;
   return refuse_mount(
       options, mounted.error(),

@@ -1,5 +1,6 @@
 #include "client_cli/mount/fuse/session.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <array>
@@ -66,6 +67,12 @@ Result<> Session::mount() {
   watch_ = loop_.watch(descriptor, false, [this] { on_readable(); });
   notifier_.start(session_);
   return {};
+}
+
+// The device is asked, because systemd's SIGTERM can stop the loop before it has read the end of the connection.
+bool Session::is_unmounted() const {
+  pollfd device{.fd = fuse_session_fd(session_), .events = 0, .revents = 0};
+  return ::poll(&device, 1, 0) == 1 && (device.revents & POLLERR) != 0;
 }
 
 std::string Session::kernel_options() const {

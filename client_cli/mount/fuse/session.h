@@ -20,6 +20,8 @@ class Session {
 
   // The mount is ready when this returns. If it fails, libfuse has printed the reason to stderr.
   Result<> mount();
+  // Whether the kernel has ended the connection of a session that was mounted.
+  bool is_unmounted() const;
 
  private:
   std::string kernel_options() const;
