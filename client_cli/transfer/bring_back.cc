@@ -35,9 +35,7 @@ Task<std::string> SizeLimits::objection(bus::CheckFit file) {
       co_await context.master.ask(file, file.path, context.deadline(), client::MasterClient::AnswerFrom::master)
           .outcome();
   if (fits) co_return "";
-  if (fits.error().code == Code::refused)
-    co_return fits.error().message.substr(fits.error().message.starts_with(file.path + ": ") ? file.path.size() + 2
-                                                                                             : 0);
+  if (fits.error().code == Code::refused && !fits.error().why.empty()) co_return fits.error().why.back().reason;
   co_return fail(std::move(fits));
 }
 

@@ -62,8 +62,12 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
     if (bus::is_key_refused(error))
       last.message = fmt::format("the master at {} does not know this key; it may still be catching up", from);
   }
-  if (!is_away(last.code) && last.code != Code::expired)
-    tries.no_quorum = error.cause == Cause::no_quorum ? std::optional(error) : std::nullopt;
+  const bool was_refused = tries.outage && tries.outage->cause == Cause::other_protocol;
+  if (error.cause == Cause::other_protocol || (error.cause == Cause::no_quorum && !was_refused)) {
+    tries.outage = error;
+  } else if (!is_away(last.code) && last.code != Code::expired && error.cause != Cause::no_quorum) {
+    tries.outage.reset();
+  }
   const Instant now = endpoint_.executor().now();
   Rule rule = rule_of(Trying::master, lacks_space ? Code::not_enough_servers : last.code);
   Duration pause{};
@@ -75,7 +79,7 @@ Result<Duration> MasterClient::after_failure(Tries& tries, const bus::Address& f
     pause = tries.backoff.before_next(rule.pause, endpoint_.random(), tries.deadline - now);
   }
   if (!tries.in_a_row.again(last.code, rule) || now + pause >= tries.deadline)
-    return fail(tries.attempts.give_up(tries.no_quorum.value_or(last)));
+    return fail(tries.attempts.give_up(tries.outage.value_or(last)));
   meter_.note_retry(Meter::Op::metadata, last.code);
   return pause;
 }

@@ -136,7 +136,7 @@ class MasterClient {
     int moved = 0;
     KeyVerdict key = {};
     std::set<bus::Address> foreign = {};  // addresses at which another cluster has answered
-    std::optional<Error> no_quorum = {};  // the latest answer, if it said so; it explains the silence of the others
+    std::optional<Error> outage = {};     // a lost quorum or another version, which says more than a silent master
   };
   // Returns the pause before the next try, or the call's final error.
   Result<Duration> after_failure(Tries& tries, const bus::Address& from, const Error& error);

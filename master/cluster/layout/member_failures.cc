@@ -155,7 +155,7 @@ Task<> MemberFailures::reported_by_client(ServerId server, ChunkHandle handle, V
   moved.wanted_primary = next_primary(moved, server, server);
   moved.unwanted_primary = server;
   if (moved.wanted_primary == server) co_return;
-  // Older clients also report a primary whose bytes are merely late, and each new version makes them send more.
+  // A simple client also reports a primary whose bytes are merely late, and each new version makes it send more.
   if (health_.is_busy(handle) && moved_.contains(handle, now())) co_return;
   moved_.note(handle, now());
   PROBE("a client that cannot use a primary gets another one");
