@@ -1,7 +1,7 @@
 #!/bin/sh
 # /opt/gfs/install: connects the tarball to a system with systemd. It creates the users, directories, settings and units,
-# and links the programs. It starts nothing and keeps existing settings, so run it again after each upgrade.
-# `gfs-cli setup` and `gfs-cli restore` run it too.
+# and links the programs. It keeps existing settings. After an upgrade, it restarts the services and replaces the mounts
+# that still run the previous programs. `gfs-cli setup` and `gfs-cli restore` run it too.
 set -eu
 umask 022
 PATH=$PATH:/usr/sbin:/usr/bin:/sbin:/bin
@@ -41,3 +41,9 @@ systemctl daemon-reload
 
 for program in "$top"/bin/*; do link "$program" "/usr/local/bin/${program##*/}"; done
 link $top/bin/gfs-mount /sbin/mount.fuse.gfs
+
+if command -v bash >/dev/null; then
+  bash $top/share/restart
+else
+  echo "warning: bash is missing; after an upgrade, restart the gfs services and mounts yourself" >&2
+fi
