@@ -28,6 +28,7 @@ class Cluster:
     def __init__(self, root: str, clock: float | None = None) -> None:
         """`clock`: what time it is for the programs, in seconds since 1970; None: the machine's."""
         self.root = root
+        self.clock = clock
         base = free_ports(10 * (SERVERS + 1))
         self.address = f"tcp://127.0.0.1:{base}"
         preload = os.path.join(BIN, "libcompat_clock.so")
@@ -72,11 +73,15 @@ class Cluster:
         return [json.loads(line) for line in self.run("--json", *words).splitlines()]
 
 
-def open_archive(path: pathlib.Path) -> Cluster:
-    """Unpacks it and starts the programs, at the time at which it was written. close() it."""
+def unpack(path: pathlib.Path) -> Cluster:
+    """Returns the archive's cluster, not yet started, with the time at which it was written. close() it."""
     root = tempfile.mkdtemp(prefix="gfs-compat-")
     subprocess.run(["tar", "-C", root, "--zstd", "-xf", path], check=True)
-    return Cluster(root, os.path.getmtime(f"{root}/expected")).start()
+    return Cluster(root, os.path.getmtime(f"{root}/expected"))
+
+
+def open_archive(path: pathlib.Path) -> Cluster:
+    return unpack(path).start()
 
 
 def close(cluster: Cluster) -> None:
@@ -96,7 +101,8 @@ def found(cluster: Cluster, files: list[str] | None = None) -> Sections:
 
     if files is None:
         snapshots = [one["path"] for one in cluster.json("snapshot", "ls")]
-        files = [one["path"] for one in cluster.json("ls", "-R", "/", *snapshots) if one["type"] == "file"]
+        entries = cluster.json("ls", "-R", "/", *snapshots)
+        files = [one["path"] for one in entries if one["type"] == "file" and "special" not in one]
     records = cluster.run("records", "/log")
     return {
         # Older programs leave out the first slash.
@@ -108,9 +114,19 @@ def found(cluster: Cluster, files: list[str] | None = None) -> Sections:
         "snapshots": fields("name", "snapshot", "ls"),
         "cursor": fields("name", "cursor", "ls"),
         "group": fields("name|group|path", "group", "ls"),
+        "entries": objects(cluster, "path type size mtime_ms mode uid gid target replicas inode incomplete",
+                           "ls", "-R", "/"),
+        "removed": objects(cluster, "item path type files bytes", "trash", "ls"),
+        "groups": objects(cluster, "path group frontier backlog_files match", "group", "ls"),
         "events": [f"{one['epoch']}:{one['index']}:{one['sub']} {one['kind']} {one.get('path', '')}".rstrip()
                    for one in cluster.json("events", "tail", "-n", "100000")],
     }
+
+
+def objects(cluster: Cluster, names: str, *words: str) -> list[str]:
+    """Returns these fields of each object that the command prints."""
+    return sorted(" ".join(f"{name}={one[name]}" for name in names.split() if name in one)
+                  for one in cluster.json(*words))
 
 
 def digest(data: bytes) -> str:

@@ -1,27 +1,34 @@
 """Directories that released programs wrote are whole under today's programs: names, bytes, records, policies, trash,
-snapshots, cursors, groups and events. Each archive in archives/ is opened, read, stopped, started and changed.
+snapshots, cursors, groups and events. Each archive in archives/ is opened, read, stopped, started and changed. For
+those of 0.7.0, the continuous backup and the backup that the upgrade writes are restored and compared too.
 """
 
 import os
+import pathlib
+import shutil
 import subprocess
 import unittest
 
-from archive import ARCHIVES, close, found, open_archive, read_sections
+from archive import ARCHIVES, close, found, read_sections, unpack
 from surface import listed_lines
+
+WITH_RESTORES = sorted(ARCHIVES.glob("*b823de9c.tar.zst"))  # of the log levels 1, 7 and 9
 
 
 class Archives(unittest.TestCase):
     maxDiff = None
 
-    def open(self, path):
-        cluster = open_archive(path)
+    def unpack(self, path):
+        cluster = unpack(path)
         self.addCleanup(close, cluster)
         return cluster
 
-    def check_whole(self, cluster):
+    def check_whole(self, cluster, with_events=True):
         expected = read_sections(f"{cluster.root}/expected")
         here = found(cluster, [line.rpartition(" ")[0] for line in expected["bytes"]])
         self.assertGreater(len(expected), 7)
+        if not with_events:
+            del expected["events"]
         for section, lines in expected.items():
             if section == "events":  # more may have happened since
                 self.assertEqual(here[section][:len(lines)], lines, section)
@@ -36,9 +43,12 @@ class Archives(unittest.TestCase):
                 self.check(path)
 
     def check(self, path):
-        cluster = self.open(path)
+        cluster = self.unpack(path).start()
         self.check_whole(cluster)
-        for backup in "backup", "continuous":
+        self.assertIn("event=level_raised", cluster.master.log())
+        backup_of_upgrade = pathlib.Path(cluster.root, "m/before-upgrade.backup")
+        written = backup_of_upgrade.read_bytes()
+        for backup in "backup", "continuous", "m/before-upgrade.backup":
             if os.path.exists(f"{cluster.root}/{backup}"):
                 cluster.run("backup", "--check", f"{cluster.root}/{backup}")
 
@@ -46,6 +56,8 @@ class Archives(unittest.TestCase):
         cluster.stop(15)
         cluster.start()
         self.check_whole(cluster)
+        self.assertNotIn("event=level_raised", cluster.master.log())
+        self.assertEqual(backup_of_upgrade.read_bytes(), written)
 
         records = cluster.run("records", "/log")
         cluster.run("rappend", "/log", stdin=b"one more\n")
@@ -55,6 +67,23 @@ class Archives(unittest.TestCase):
         in_snapshot = f"/.snapshots/monday{removed.removeprefix('/tree')}"
         self.assertEqual(cluster.run("cat", removed), cluster.run("cat", in_snapshot))
         cluster.stop(9)  # it would slow down the next archive
+
+        if path in WITH_RESTORES:
+            self.check_restore(self.unpack(path), backup_of_upgrade)
+
+    def test_a_continuous_backup_is_restored_with_its_log(self):
+        self.assertTrue(WITH_RESTORES)
+        for path in WITH_RESTORES:
+            with self.subTest(path.name):
+                cluster = self.unpack(path)
+                self.check_restore(cluster, f"{cluster.root}/continuous")
+
+    def check_restore(self, cluster, backup):
+        """Replaces the master's directory by the backup, which has no history of events."""
+        shutil.rmtree(f"{cluster.root}/m")
+        cluster.start("--restore", str(backup), "--master-is-off")
+        self.check_whole(cluster, with_events=False)
+        cluster.stop(9)
 
     def test_each_disk_format_is_in_an_archive(self):
         """A new number needs a new archive: README.md."""
