@@ -95,6 +95,19 @@ class Reader(unittest.TestCase):
         renamed = MESSAGE.replace("control", "address")
         self.assertNotEqual(set(surface.messages(self.read(renamed))), wanted)
 
+    def test_only_documented_messages_of_clients_are_promised(self):
+        def promised(senders):
+            sources = self.read(MESSAGE.replace('ask";', f'ask";\n  static constexpr Roles senders = {senders};'))
+            with tempfile.TemporaryDirectory() as folder:
+                page = pathlib.Path(folder, "docs/reference/protocol.md")
+                page.parent.mkdir(parents=True)
+                page.write_text("master.ask {way} -> {members: [{up}]}")
+                return surface.promised(pathlib.Path(folder), sources, set(surface.messages(sources)))
+
+        self.assertEqual(promised("kAnyClient"), {"message master.ask", "message master.ask way number",
+                                                  "message master.ask reply members[].up truth"})
+        self.assertEqual(promised("kMaster"), set())
+
     def test_settings_have_their_defaults(self):
         self.assertEqual(surface.settings(self.read(DAEMON)), {
             "gfs-master": {"--rack": "r", "lease": "1min", "page": "4KiB", "rack": "r", "late": "false"}})

@@ -1,4 +1,4 @@
-"""What programs outside this repository rely on, one line a thing, read from the sources.
+"""The stored formats and the interfaces that the user docs name, one item per line, read from the sources.
 
   python3 tests/compat/surface.py [SOURCE]
 
@@ -11,7 +11,7 @@ import operator
 import pathlib
 import re
 import sys
-from typing import Iterator
+from typing import Iterable, Iterator
 
 from sources import TOKEN, Member, Sources, Struct, closing, texts
 
@@ -20,6 +20,9 @@ LIST = pathlib.Path(__file__).with_name("surface.txt")
 DURATIONS = {"ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9, "min": 60 * 10**9, "h": 3600 * 10**9, "d": 86400 * 10**9}
 SIZES = {"KiB": 2**10, "MiB": 2**20, "GiB": 2**30, "TiB": 2**40}
 SUFFIXES = {"KB": 10**3, "MB": 10**6, "GB": 10**9, "TB": 10**12, "K": 2**10, "M": 2**20, "G": 2**30, "T": 2**40, "B": 1}
+USER_DOCS = ("docs/guide", "docs/operations", "docs/reference")
+SENDERS = re.compile(r'string_view kind = "([\w.]+)";\s*static constexpr Roles senders = ([^;]+);')
+CLIENTS = re.compile(r"\bk(AnyClient|Writers|Everybody|Client|Reader|Admin|Guest)\b")
 EVENT = re.compile(r'"((?:file|dir|chunk|lease|server|policy|snapshot|quota|epoch)\.[a-z_]+)"')
 
 
@@ -228,7 +231,7 @@ def formats(sources: Sources) -> Iterator[str]:
         for magic in magics:
             for number in sorted(numbers) or ["without a number"]:
                 yield f"disk format {magic} {number}"
-    for _, value in sources.constants("kProtocolVersion"):
+    for _, value in sources.constants("kPublicProtocol"):
         yield f"protocol version {value}"
 
 
@@ -362,8 +365,39 @@ def add_lines(found: set[str]) -> None:
     print("\n".join(f"+ {line}" for line in new) or "nothing is new")
 
 
-def surface(root: pathlib.Path) -> set[str]:
-    sources = Sources(root)
+def words_in(pages: Iterable[pathlib.Path]) -> set[str]:
+    return {word for page in pages for word in re.findall(r"\w+", page.read_text(encoding="utf-8"))}
+
+
+def promised(root: pathlib.Path, sources: Sources, lines: set[str]) -> set[str]:
+    """Drops the messages between nodes, and the fields, JSON names and variables that the user docs do not name.
+
+    Commands, options and settings always count, because `help` and settings.md show all of them.
+    """
+    protocol = words_in([root / "docs/reference/protocol.md"])
+    manual = words_in(page for folder in USER_DOCS for page in (root / folder).glob("*.md"))
+    kinds = clients_kinds(sources) | {"event"}  # subscribers receive that one
+
+    def is_promised(line: str) -> bool:
+        match line.split():
+            case ["message", kind]:
+                return kind in kinds
+            case ["message", kind, "reply", field, *_] | ["message", kind, field, *_]:
+                return kind in kinds and set(re.findall(r"\w+", field)) <= protocol
+            case ["json", "name", name] | ["environment", "variable", name]:
+                return name in manual
+        return True
+
+    return set(filter(is_promised, lines))
+
+
+def clients_kinds(sources: Sources) -> set[str]:
+    return {kind for source in sources.files for kind, senders in SENDERS.findall(source.text)
+            if CLIENTS.search(senders)}
+
+
+def surface(sources: Sources) -> set[str]:
+    """Returns all that the sources have, whether it is promised or not."""
     lines = set(gateway_flags(sources))
     for part in (messages, log_entries, errors, events, health_codes, variables, verbs, json_names, formats):
         found = set(part(sources))
@@ -377,4 +411,6 @@ def surface(root: pathlib.Path) -> set[str]:
 
 
 if __name__ == "__main__":
-    print("\n".join(sorted(surface(pathlib.Path(sys.argv[1]) if len(sys.argv) > 1 else ROOT))))
+    tree = pathlib.Path(sys.argv[1]) if len(sys.argv) > 1 else ROOT
+    read = Sources(tree)
+    print("\n".join(sorted(promised(tree, read, surface(read)))))

@@ -1,4 +1,4 @@
-"""surface.txt lists what programs outside this repository rely on. Nothing of it disappears or changes.
+"""surface.txt lists the stored formats and the documented interfaces. None of them changes by accident.
 
   python3 tests/compat/surface_test.py          compares it with the sources
   python3 tests/compat/surface_test.py --add    adds what is new; nothing else is changed
@@ -7,7 +7,8 @@
 import sys
 import unittest
 
-from surface import ROOT, add_lines, listed_lines, surface
+from sources import Sources
+from surface import ROOT, add_lines, listed_lines, promised, surface
 
 
 def from_sources(line):
@@ -20,21 +21,24 @@ class Surface(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.listed = set(filter(from_sources, listed_lines()))
-        cls.found = surface(ROOT)
+        sources = Sources(ROOT)
+        cls.found = surface(sources)
+        cls.promised = promised(ROOT, sources, cls.found)
 
     def test_nothing_disappears_or_changes(self):
         gone = sorted(self.listed - self.found)
-        self.assertFalse(gone, "released programs rely on this, and it is not in the sources any more:\n  " +
-                         "\n  ".join(gone))
+        self.assertFalse(gone, "stored data or users' programs rely on these lines, which the sources no longer have "
+                               "(see tests/compat/README.md):\n  " + "\n  ".join(gone))
 
     def test_new_lines_are_listed(self):
-        new = sorted(self.found - self.listed)
-        self.assertFalse(new, "new, and from its release on for good; python3 tests/compat/surface_test.py --add "
-                              "lists it:\n  " + "\n  ".join(new))
+        new = sorted(self.promised - self.listed)
+        self.assertFalse(new, "these lines are new; list them with `python3 tests/compat/surface_test.py --add`:\n  " +
+                         "\n  ".join(new))
 
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--add"]:
-        add_lines(surface(ROOT))
+        read = Sources(ROOT)
+        add_lines(promised(ROOT, read, surface(read)))
     else:
         unittest.main()

@@ -14,10 +14,9 @@ from collections.abc import Iterator
 sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).parents[1] / "compat"))
 from sources import Sources, Struct  # noqa: E402
+from surface import clients_kinds  # noqa: E402
 
 PAGE = "docs/reference/protocol.md"
-SENDERS = re.compile(r'string_view kind = "([\w.]+)";\s*static constexpr Roles senders = ([^;]+);')
-CLIENTS = re.compile(r"\bk(AnyClient|Writers|Everybody|Client|Reader|Admin|Guest)\b")
 QUESTION = re.compile(r"(?<![\w.])((?:[a-z_]+\.)?[a-z_]+) \{")
 UNUSED = {"reserved", "detail"}  # no node reads them
 
@@ -37,11 +36,6 @@ def names_in(text: str, at: int) -> set[str]:
         if depth == 0:
             break
     return {name for name in names if re.fullmatch(r"\w+", name)}
-
-
-def clients_kinds(sources: Sources) -> set[str]:
-    return {kind for source in sources.files for kind, senders in SENDERS.findall(source.text)
-            if CLIENTS.search(senders)}
 
 
 def answer_of(sources: Sources, message: Struct) -> Struct | None:
