@@ -63,15 +63,18 @@ class Switch:
 
 
 class Machine:
-    """Lives as long as its `with` block."""
+    """Lives as long as its `with` block. With `like`, it starts as a copy of a machine that has not booted."""
 
-    def __init__(self, name: str = "board", release: int = 12) -> None:
+    def __init__(self, name: str = "board", release: int = 12, like: "Machine | None" = None) -> None:
         self.name = name
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="gfs-machine-"))
         self.root = self.folder / "root"
         self.log = self.folder / "console"
         self.booted: subprocess.Popen[bytes] | None = None
-        fresh_debian(release, self.root)
+        if like is None:
+            fresh_debian(release, self.root)
+        else:
+            subprocess.run(["cp", "--archive", "--reflink=auto", like.root, self.root], check=True)
         (self.root / "etc/hostname").write_text(name + "\n", encoding="ascii")
 
     def install(self, packages: list[pathlib.Path], *of_debian: str) -> None:
@@ -89,12 +92,17 @@ class Machine:
         assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-4000:]
         return done.stdout
 
-    def upgrade(self, packages: list[pathlib.Path]) -> None:
-        """With apt, while the machine runs. There is no terminal, so a question from dpkg is an error."""
+    def upgrade(self, packages: list[pathlib.Path]) -> str:
+        """Returns the output of apt, on the running machine. It has no terminal, so a question is an error."""
         for package in packages:
             shutil.copy(package, self.root / "root")
-        self.run("apt-get", "install", "--yes", "--reinstall", "--allow-downgrades", "--no-install-recommends",
-                 *(f"/root/{package.name}" for package in packages))
+        names = " ".join(f"/root/{package.name}" for package in packages)
+        return self.run_as_service(
+            f"apt-get install --yes --reinstall --allow-downgrades --no-install-recommends {names}")
+
+    def run_as_service(self, script: str) -> str:
+        """Returns its output and messages. systemd kills the processes that it leaves behind."""
+        return self.run("systemd-run", "--quiet", "--wait", "--pipe", "sh", "-c", f"{script} 2>&1")
 
     def boot(self, *devices: str) -> None:
         with open(self.log, "wb") as log:
