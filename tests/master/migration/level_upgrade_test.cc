@@ -38,6 +38,7 @@ class LevelUpgradeTest : public MasterGroupTest {
       entries.push_back(encode_op(op));
     }
     (void)co_await log.append(std::move(entries));
+    co_await log.mark();  // records that the entries are committed
     VoteFile votes(disk);
     const GroupPlace place{self, {1, MasterId{1}}, 0};
     if (self.value != 0) co_await votes.save(cluster, place);
@@ -81,6 +82,7 @@ class LevelUpgradeTest : public MasterGroupTest {
 };
 
 TEST_F(LevelUpgradeTest, ANewClusterNeedsNoBackup) {
+  client->set_cluster({});
   ASSERT_TRUE(start(first, true));
   ASSERT_TRUE(ask(bus::MakeDirectory{"/new"}));
   kill(first);
