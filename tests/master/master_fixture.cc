@@ -4,6 +4,29 @@
 
 namespace gfs::master {
 
+namespace {
+
+// Answers for one process of a fake server. An earlier process has died during a write to each version that it led.
+struct FakePositions {
+  Task<bus::ReadPositions::Reply> read(bus::ReadPositions ask, bus::Caller /*caller*/) {
+    bus::ReadPositions::Reply reply;
+    for (const ChunkHandle handle : ask.handles) {
+      bus::ReadPositions::Position& position = reply.positions.emplace_back();
+      if (const bus::ReportChunks::Held* replica = server.holding(handle)) position.version = replica->version;
+      const auto is_interrupted = [&](const bus::Configure& order) {
+        return order.handle == handle && order.version == position.version;
+      };
+      if (std::ranges::any_of(led_before, is_interrupted)) position.length = 100;
+    }
+    co_return reply;
+  }
+
+  FakeServer& server;
+  const std::vector<bus::Configure> led_before;
+};
+
+}  // namespace
+
 FakeServer::FakeServer(World& world, std::uint8_t number, std::string rack_of)
     : rack(std::move(rack_of)), world_(world), host_("cs" + std::to_string(number)) {
   id.bytes[0] = number;
@@ -249,6 +272,8 @@ Task<> FakeServer::join() {
 }
 
 Task<> FakeServer::run() {
+  FakePositions positions{*this, configured};
+  endpoint_->serve<&FakePositions::read>(positions);
   while (true) {
     Result<> joined = co_await join().outcome();
     while (joined && registered_) {

@@ -233,7 +233,7 @@ TEST(PlanningOnFullDisks, TheErrorNamesFullMembersIfTheyWouldBeEnough) {
   const auto only_space = plan_configuration(situation);
   ASSERT_EQ(show(only_space), "not_enough_servers");
   ASSERT_EQ(only_space.error().why.size(), 1U);
-  EXPECT_EQ(only_space.error().why[0].reason, "no_space: its disks are full");
+  EXPECT_EQ(only_space.error().why[0].text(), "no_space: its disks are full");
 
   situation.minimum = 3;
   const auto outage = plan_configuration(situation);
