@@ -7,7 +7,7 @@ namespace gfs::master {
 namespace {
 
 // Answers for one process of a fake server. An earlier process has died during a write to each version that it led.
-struct FakePositions {
+struct FakeReplicas {
   Task<bus::ReadPositions::Reply> read(bus::ReadPositions ask, bus::Caller /*caller*/) {
     bus::ReadPositions::Reply reply;
     for (const ChunkHandle handle : ask.handles) {
@@ -20,6 +20,7 @@ struct FakePositions {
     }
     co_return reply;
   }
+  Task<bus::Done> extend(bus::ExtendChunk /*ask*/, bus::Caller /*caller*/) { co_return bus::Done{}; }
 
   FakeServer& server;
   const std::vector<bus::Configure> led_before;
@@ -272,8 +273,9 @@ Task<> FakeServer::join() {
 }
 
 Task<> FakeServer::run() {
-  FakePositions positions{*this, configured};
-  endpoint_->serve<&FakePositions::read>(positions);
+  FakeReplicas replicas{*this, configured};
+  endpoint_->serve<&FakeReplicas::read>(replicas);
+  endpoint_->serve<&FakeReplicas::extend>(replicas);
   while (true) {
     Result<> joined = co_await join().outcome();
     while (joined && registered_) {

@@ -52,6 +52,12 @@ TEST_F(RepairLoopTest, RepairWaitsForABusyServerWithOldCopies) {
   FakeServer& back = *servers[2];
   back.die();
   world.clock.run_for(20s);
+  for (const ChunkHandle handle : handles) {
+    const bus::FindChunk::Reply chunk = found(handle);
+    if (chunk.chunk.primary != back.id) continue;
+    ASSERT_TRUE(call_until_ok(bus::LocateForWrite{chunk.inode, 0, {}}));
+    ASSERT_THAT(members(handle), testing::Not(Contains(back.id)));
+  }
   back.clone_takes = 2s;
   restart(back);
   add_servers(1);
