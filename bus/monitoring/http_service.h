@@ -21,6 +21,7 @@
 
 #include "base/monitoring/http_server.h"
 #include "base/monitoring/sheet.h"
+#include "base/runtime/event_loop.h"
 #include "base/runtime/hangup.h"
 #include "bus/messages/cluster/web_page.h"
 #include "bus/monitoring/host_port.h"

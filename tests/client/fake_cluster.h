@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/chunkserver.h"
+#include "bus/messages/client/inode.h"
 #include "bus/messages/client/master.h"
 #include "bus/messages/client/snapshot.h"
 #include "client_cli/client/cluster/fragments.h"
