@@ -87,6 +87,7 @@ TEST_F(OtherVersions, RefusedServersStartNoRepairAndNoPurge) {
   start(4);
   const std::string clip(kMiB / 2, 'x');
   for (int i = 0; i < 82; ++i, world.run_for(300ms)) ASSERT_TRUE(put(fmt::format("/{}", i), clip));
+  world.run_for(1min);  // the trash would make room for recent writers
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(world.run(filesystem->remove(fmt::format("/{}", i))));
   world.run_for(1min);
   ASSERT_EQ(status().trash_items, 10U);
@@ -187,8 +188,8 @@ TEST_F(OtherVersions, ARefusedClientIsNamedUntilItStops) {
   bus::Endpoint other(node, random, other_bus, {.role = bus::kClient, .program = "gfs-mount", .protocol = kNewer});
   EXPECT_FALSE(world.run(other.call(bus::Peer::at(kMasterAddress), bus::Hello{"gfs-mount 9.0.0"})));
   other.stop();
-  EXPECT_THAT(differences(), ElementsAre("the client on laptop runs a newer version of gfs, and is refused"));
-  EXPECT_THAT(diagnose().older_clients, ElementsAre("the client on laptop"));
+  EXPECT_THAT(differences(), ElementsAre("the client runs a newer version of gfs, and is refused"));
+  EXPECT_THAT(diagnose().older_clients, ElementsAre("the client"));
   world.run_for(1min);
   EXPECT_EQ(status().health, "OK");
 }
