@@ -8,7 +8,6 @@ scripts/campaign --only upgrade builds both sets of packages first.
 import collections
 import contextlib
 import itertools
-import json
 import pathlib
 import re
 import shutil
@@ -203,7 +202,7 @@ class Upgrade(ReleasedSite):
         pi1.run("gfs-cli", "rm", "/removed")
 
         def placement() -> list[list[str]]:
-            return [sorted(json.dumps(member["server"]) for member in chunk["members"])
+            return [sorted(member["server"] for member in chunk["members"])
                     for chunk in rows(pi1, "chunk", "ls", "/kept")]
 
         print(pi1.run("gfs-cli", "server", "ls"), end="")

@@ -15,7 +15,8 @@ Type=notify
 ExecStart=/usr/bin/gfs-mount -f -o {KEY} /site /mnt/service
 ExecStop=-/usr/bin/umount /mnt/service
 """
-POINTS = ("/mnt/fstab", "/mnt/second", "/mnt/service", "/mnt/by hand", "/mnt/foreground", "/home/ann/site", "/mnt/local")
+POINTS = ("/mnt/fstab", "/mnt/second", "/mnt/service", "/mnt/by hand", "/mnt/foreground", "/home/ann/site",
+          "/mnt/local")
 # It tries to create a file in each directory below a mount, as fast as it can.
 INTRUDER = """import os, sys, time
 while True:
