@@ -284,7 +284,8 @@ class Recommendations(unittest.TestCase):
 
     def test_health_advice_on_the_page(self) -> None:
         """The page puts gfs-cli before each quoted text, unless its pattern exempts the text."""
-        [exempt] = re.findall(r"<code>\$\{/(.*)/\.test", (ROOT / "master/health/web/page.html").read_text(encoding="utf-8"))
+        page = (ROOT / "master/health/web/page.html").read_text(encoding="utf-8")
+        [exempt] = re.findall(r"<code>\$\{/(.*)/\.test", page)
         paths = [ROOT / "bus/monitoring/health_codes.h", *ROOT.glob("master/health/report/*.cc")]
         messages = [message for path in paths for _, message in cpp_strings(path.read_text(encoding="utf-8"))]
         starts = {one.split()[0] for message in messages for one in re.findall(r"`([^`{][^`]*)`", message)
