@@ -40,7 +40,7 @@ class Coverage(unittest.TestCase):
 
 
 class TableCase(ClusterTest):
-    master_settings = 'alert = "true"\nrepair_after = "1s"\nlost_after = "4s"\n'
+    master_settings = 'alert = "exit 0"\nrepair_after = "1s"\nlost_after = "4s"\n'
 
     def setUp(self):
         super().setUp()
