@@ -38,7 +38,12 @@ def files(directory: pathlib.Path) -> Iterator[Write]:
 @contextlib.contextmanager
 def log(directory: pathlib.Path) -> Iterator[Write]:
     with open(directory / "log", "ab", buffering=0) as file:
-        yield lambda number: (file.write(b"%d\n" % number), os.fsync(file))
+
+        def write(number: int) -> None:
+            file.write(b"%d\n" % number)
+            os.fsync(file)
+
+        yield write
 
 
 @contextlib.contextmanager
