@@ -170,6 +170,20 @@ TEST_F(OtherVersions, ThreeMachinesAreUpgradedUnderAWriter) {
   EXPECT_THAT(cluster->broken(), IsEmpty());
 }
 
+TEST_F(OtherVersions, TheFirstUpgradedMasterDoesNotSuggestARecovery) {
+  start_three_machines();
+  cluster->kill_master(0);
+  ASSERT_TRUE(put("/missed", "by the first master, but not by its chunkserver"));
+  world.run_for(2min);
+  cluster->protocol = kNewer;
+  cluster->start_master(0);
+  restart_server(0, kNewer);
+  world.run_for(1min);
+  filesystem->parts().context.endpoint.set_protocol(kNewer);
+  const std::string text = world.run(filesystem->status(), 2min).error().text();
+  EXPECT_THAT(text, AllOf(HasSubstr("run an older version"), Not(HasSubstr("--recover-alone"))));
+}
+
 TEST_F(OtherVersions, FinalizeNeedsEveryAnswerAndCommitsNothing) {
   start(3);
   const std::uint64_t index = status().index;

@@ -77,13 +77,15 @@ bool FollowerService::redirect_or_forward(const bus::Peer& from, const bus::Enve
   Error error{Code::not_leader, "this master does not lead its group", {}};
   // A simple client does not know not_leader, but retries after unavailable.
   if (client && !header.seeks) error.code = Code::unavailable;
-  if (leader.empty() && survey_ != nullptr && !survey_->quorum_loss().empty() && group_.check_complete(kBehindFor)) {
+  // A master that is refused by the others lacks their latest entries, which is no reason for a recovery.
+  const bool is_refused = survey_ != nullptr && survey_->is_refused();
+  const Result<> complete = is_refused ? Result<>() : group_.check_complete(kBehindFor);
+  if (leader.empty() && survey_ != nullptr && !survey_->quorum_loss().empty() && complete) {
     error.message = survey_->quorum_loss();
     error.cause = Cause::no_quorum;
   } else if (leader.empty()) {
     error.message += ", and no leader is known yet";
-    if (const Result<> complete = group_.check_complete(kBehindFor); !complete)
-      error.message += ": " + complete.error().message;
+    if (!complete) error.message += ": " + complete.error().message;
   } else {
     error.why.push_back({leader, "leads the group", Code::ok, Cause::leads_group});
   }

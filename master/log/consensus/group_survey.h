@@ -10,6 +10,7 @@
 // Owned by Replica; lives on its loop.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -47,6 +48,10 @@ class GroupSurvey {
   // The group has a leader, of which this master is no member.
   bool removed() const { return removed_; }
   const std::string& quorum_loss() const { return quorum_.loss(); }
+  // Whether another master has refused this one for its protocol number.
+  bool is_refused() const {
+    return std::ranges::any_of(silent_, [](const auto& one) { return one.second != Silence::no_answer; });
+  }
   const std::optional<QuorumWatch::Outage>& last_outage() const { return quorum_.last_outage(); }
 
   Task<bus::MeetMaster::Reply> meet(bus::MeetMaster ask, bus::Caller caller);
