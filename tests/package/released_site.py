@@ -58,6 +58,7 @@ class ReleasedSite(unittest.TestCase):
     def new_machine(self, name: str) -> Machine:
         machine = self.enterContext(Machine(name, like=self.template))
         machine.boot(FUSE)
+        self.addCleanup(machine.power_off)  # a shutdown would wait for the programs of a refused mount
         machine.connect(f"10.77.0.{self.switch.ports + 1}/24", self.switch)
         return machine
 

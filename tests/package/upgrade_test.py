@@ -48,7 +48,7 @@ def download(machine: Machine, path: str) -> pathlib.Path:
 def problems_of(machine: Machine, unit: str) -> str:
     """The distinct warnings and errors of a service, without their numbers."""
     lines = machine.run("journalctl", "--quiet", "--output=cat", f"--unit={unit}").splitlines()
-    found = {re.sub(r"^\S+Z ", "", line)[:240] for line in lines if re.search("(?i)warn|error|fail|refus|older", line)}
+    found = {re.sub(r"^\S+Z ", "", line)[:300] for line in lines if re.search("(?i)warn|error|fail|refus|older", line)}
     return "".join(f"\n      {line}" for line in {re.sub(r"\d+", "", line): line for line in sorted(found)}.values())
 
 
@@ -183,6 +183,7 @@ class Upgrade(ReleasedSite):
         self.assertIn("WARNING", upgrade(pi3))
         self.finish(pi1)
         self.assertTrue(any((one.root / "var/lib/gfs/master/before-upgrade.backup").exists() for one in (pi1, pi2)))
+        print(f"pi1$ gfs-cli health detail\n{pi1.run('gfs-cli', 'health', 'detail', check=False)}", end="")
         pi1.wait_for("a healthy cluster", lambda: rows(pi1, "status")[0]["health"] == "OK")
 
     def test_four_nearly_full_machines(self) -> None:
@@ -243,7 +244,7 @@ class Upgrade(ReleasedSite):
         upgrade(yard)
         self.wait_for_progress(*sites)
         for site in sites:
-            site.wait_for("the reason", lambda: "older version" in site.run("gfs-cli", "mirror", "ls", check=False))
+            site.wait_for("the reason", lambda: "older version" in problems_of(site, MIRROR))
             print(f"{site.name}$ gfs-cli mirror ls\n{site.run('gfs-cli', 'mirror', 'ls', check=False)}", end="")
         upgrade(centre)
         self.wait_for_progress(*sites)
