@@ -165,7 +165,7 @@ struct ChunkLayout {
   bool packed = false;
   std::uint64_t offset = 0;
   std::string ticket = {};  // for messages about this chunk (Envelope::ticket); empty: the asker needs none
-  // In layouts for writing. It rises whenever the file may have lost unsynced bytes; 0: the master is too old to tell.
+  // In layouts for writing. It rises whenever the file may have lost unsynced bytes.
   std::uint64_t loss_stamp = 0;
   // In layouts for reading, while members are missing that may have more: the bytes that are known to be synced.
   std::int64_t synced = -1;

@@ -81,7 +81,7 @@ LEVEL_TEST = re.compile(rf"\b(?:has_level|needed_level|kLevelOf\w*)\b|{LEVEL}{CO
                         rf"|{COMPARES}+(?:[\w:]|\.|->|\(\))*?{LEVEL}")
 LEVEL_READ = re.compile(r"\bis_known_level\b|(?:\.|->)level\(\)")
 # What apply() works with.
-STATE_CHANGE = re.compile(r"\b(?:StateUpdate|StateTables|ReplayRules)\b|\bstate_?(?:\.|->)rules\(\)"
+STATE_CHANGE = re.compile(r"\b(?:StateUpdate|StateTables|ReplayRules)\b|\bstate_?(?:\(\))?(?:\.|->)rules\(\)"
                           r"|^struct \w+Op \{", re.M)
 
 # These classify every error code, in a table or a switch.

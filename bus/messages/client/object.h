@@ -60,6 +60,8 @@ struct CommitFile {
   std::string source;
   FileVersion source_version;
   std::string tags;  // becomes kTagsXattr
+  // CommitFileOp embeds this request, and its digest is stored.
+  std::size_t unused_fields() const { return tags.empty() ? 1 : 0; }
   GFS_FIELDS(top, key, description, replace, expect, content, inode, offset, size, source, source_version, tags);
 };
 

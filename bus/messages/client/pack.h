@@ -11,7 +11,6 @@ namespace gfs::bus {
 
 // Creates the files of a pack in order, and stops at the first failure. Send another request for the remaining files.
 //   not_found: the pack does not exist · invalid_argument: it has more than one chunk, or a file is not inside it
-//   unavailable: a server's version is too old to extract a file from a pack
 struct FinishPack {
   static constexpr std::string_view kind = "master.finish_pack";
   static constexpr Roles senders = kWriters;

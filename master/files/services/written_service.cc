@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kReportMax = 1024;
 
 // A writer reports right after a sync, so the report is missing if the last logged write precedes the overwrite. The
-// mtime shows that write unless a mount or a user has set it. Older log levels do not record it elsewhere.
+// mtime shows that write unless a mount or a user has set it. Files from before write times have no other record.
 bool is_reported(const Inode& file, WallMs overwritten, WallMs wall_lead) {
   if (!file.timed) return overwritten + wall_lead <= file.mtime;
   return overwritten <= file.written || file.written == 0 || MUTANT("mount_report_assumed");

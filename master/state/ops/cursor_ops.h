@@ -24,7 +24,7 @@ struct SetCursorOp {
   Report report = {};
   std::string path = {};  // as in bus::SetCursor
 
-  // Without an empty report or path, so that an older master can read the op and computes the same digest.
+  // Without an empty report or path, so that a logged request keeps its digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
     if (!path.empty()) {

@@ -12,7 +12,7 @@ struct CreateFileOp {
   bool unasked = false;   // `replicas` is the cluster's default: a rule of the directory overrides it
   bool complete = false;  // as in bus::CreateFile
 
-  // Without `complete` if it is not set, so that an older master computes the same digest.
+  // Without `complete` if it is not set, so that a logged request keeps its digest.
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
     if (!complete)
