@@ -107,7 +107,11 @@ Task<> conclude_upgrade(Executor& executor, Disk& disk, const MasterState& state
   if (!needs_upgrade(state)) co_return;
   while (needs_upgrade(state)) co_await executor.sleep(kUpgradePoll);
   (void)co_await remove_if_there(disk, kTemporaryBackup).outcome();  // an election may have interrupted this master
-  (void)co_await checkpointer.now().outcome();
+  while (true) {
+    const Result<Checkpointer::Written> written = co_await checkpointer.now().outcome();
+    if (written) co_return;
+    co_await executor.sleep(kUpgradeAgain);
+  }
 }
 
 }  // namespace gfs::master

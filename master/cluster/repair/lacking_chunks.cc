@@ -40,6 +40,7 @@ std::string LackingChunks::why(ChunkHandle handle, Instant now) {
 
 std::string LackingChunks::why(ChunkHandle handle, const Chunk& chunk, Instant now) const {
   for (ServerId member : chunk.configuration.members) {
+    if (servers_.has_other_version(member, now)) return fmt::format("server {} runs another version of gfs", member);
     if (!servers_.overdue(member, now) || servers_.gone(member, now)) continue;
     return fmt::format("server {} misses heartbeats, but is not declared lost yet", member);
   }

@@ -119,7 +119,10 @@ class HealthFindings {
     });
     if (there != facts_.servers.end()) one.host = there->machine;
     all_.push_back({code, one.host, fmt::format("{} {}, and is refused", one.name(), one.version.text())});
-    first_.try_emplace(code, HealthCause{all_.back().text, advice_on_version(one.version, one.host)});
+    // Its machine may have been upgraded already.
+    const char* restart = "Restart that program. If it is still refused, upgrade gfs on its machine, or its library.";
+    const std::string advice = one.version.is_newer ? advice_on_version(one.version, one.host) : restart;
+    first_.try_emplace(code, HealthCause{all_.back().text, advice});
   }
 
   void look_at_directory(const auto& one) {
