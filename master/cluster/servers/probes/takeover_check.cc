@@ -15,7 +15,7 @@ namespace gfs::master {
 namespace {
 
 constexpr Duration kAnswerTime = 6s;  // allows for a handshake over a slow link; a failed connection ends sooner
-constexpr Duration kNobodyTime = 3s, kPause = 200ms;
+constexpr Duration kNobodyTime = 3s, kAskAgainAfter = 200ms;
 constexpr std::size_t kAtOnce = 64;
 
 struct TakeoverReplies {
@@ -65,7 +65,7 @@ Task<TakeoverCheck> check_takeover(bus::Endpoint& endpoint, const MasterState& s
     replies = co_await ask_all(endpoint, servers);
     const bool most = replies.answers * 2 > servers.size();
     if (most || !replies.master.empty() || replies.other_protocol || endpoint.executor().now() >= end) break;
-    co_await endpoint.executor().sleep(kPause);
+    co_await endpoint.executor().sleep(kAskAgainAfter);
   }
   if (!replies.master.empty()) {
     co_await fail(Code::refused,
