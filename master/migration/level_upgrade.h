@@ -52,7 +52,7 @@ class LevelUpgrade {
 };
 
 // Runs on every master. If its log has an earlier level, this waits until a leader has raised it, and then writes a
-// checkpoint. An earlier version refuses that checkpoint, whereas it would replay the log under its own rules.
+// checkpoint. An earlier version then refuses the directory at its start, and not only when it applies that entry.
 Task<> conclude_upgrade(Executor& executor, Disk& disk, const MasterState& state, Checkpointer& checkpointer);
 
 }  // namespace gfs::master

@@ -12,6 +12,8 @@ namespace gfs::master {
 namespace {
 
 constexpr std::size_t kPrefix = 3;
+constexpr std::size_t kNamesLevel = 0x80;
+static_assert(std::variant_size_v<OpBody> <= kNamesLevel);
 
 template <class T>
 Result<OpBody> decode_as(const Bytes& bytes) {
@@ -49,13 +51,15 @@ std::string encode_op(Op& op) {
   Bytes header = bus::encode(op.header);
   std::string text;
   text.reserve(kPrefix + header.size() + body.size());
-  text += static_cast<char>(op.body.index());
+  text += static_cast<char>(op.body.index() | (op.header.level != 0 ? kNamesLevel : 0));
   text += static_cast<char>(header.size() & 255);
   text += static_cast<char>(header.size() >> 8);
   text += header.view();
   text += body.view();
   return text;
 }
+
+std::size_t kind_of_op(std::string_view text) { return static_cast<std::uint8_t>(text.front()) & ~kNamesLevel; }
 
 std::string_view name_of_op(std::size_t kind) {
   static constexpr auto kNames = names_of(std::make_index_sequence<std::variant_size_v<OpBody>>());
@@ -75,8 +79,9 @@ Result<Op> decode_op(const Bytes& bytes) {
   if (!header) return fail(std::move(header));
   if (!is_known_level(header->level))
     return fail(Code::wrong_version, "log level {} is unknown: a newer program wrote it", header->level);
-  Result<OpBody> body = decode_body(bytes.data()[0], bytes.slice(kPrefix + header_size),
-                                    std::make_index_sequence<std::variant_size_v<OpBody>>());
+  const std::size_t kind = header->level != 0 ? kind_of_op(bytes.view()) : bytes.data()[0];
+  Result<OpBody> body =
+      decode_body(kind, bytes.slice(kPrefix + header_size), std::make_index_sequence<std::variant_size_v<OpBody>>());
   if (!body) return fail(std::move(body));
   return Op{*header, std::move(*body)};
 }

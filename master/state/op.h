@@ -41,7 +41,7 @@ struct OpHeader {
   std::string by = {};       // the name of the key that asked for it; empty: a master, or a cluster without keys
 
   bool readers = false;     // whole versions are being read, so a removed file lingers
-  std::uint32_t level = 0;  // in the first ops of a log: the level at which it begins (replay_rules.h)
+  std::uint32_t level = 0;  // if the op begins a log or raises its level (replay_rules.h)
   std::size_t unused_fields() const { return level != 0 ? 0 : readers ? 1 : by.empty() ? 3 : 2; }
   GFS_FIELDS(request, digest, time, ahead, by, readers, level);
 };
@@ -68,10 +68,13 @@ struct Op {
 // Never 0.
 std::uint32_t digest_of(const OpBody& body);
 // Returns {kind u8, header size u16, header, body}; header and body are msgpack maps. Sets the digest if it is 0.
+// If the header names a level, the kind has its top bit set. Versions that ignore the field then refuse the log.
 std::string encode_op(Op& op);
 // malformed for bytes that encode_op() does not produce.
 Result<Op> decode_op(const Bytes& bytes);
 
+// The position in OpBody of an op that encode_op() has returned. The text must not be empty.
+std::size_t kind_of_op(std::string_view text);
 // "create", "reconfigure", ...
 std::string_view name_of_op(std::size_t kind);
 inline std::string_view name_of(const OpBody& body) { return name_of_op(body.index()); }

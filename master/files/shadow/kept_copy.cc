@@ -34,10 +34,9 @@ const std::string kPath = "shadow";
 const std::string kTemporary = "shadow.tmp";
 constexpr std::size_t kSizeMax = 4096;
 
-// The first byte of a log entry is the kind of its op.
 bool begins_epoch(const std::string& entry) {
   static const std::size_t kKind = OpBody(BeginEpochOp()).index();
-  return !entry.empty() && static_cast<std::uint8_t>(entry.front()) == kKind;
+  return !entry.empty() && kind_of_op(entry) == kKind;
 }
 
 }  // namespace

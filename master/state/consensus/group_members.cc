@@ -17,7 +17,7 @@ raft::Members members_of(const std::vector<bus::MasterInfo>& masters) {
 
 Result<std::optional<raft::Members>> members_set_by(std::string_view entry) {
   static const std::size_t kKind = OpBody(SetMastersOp()).index();
-  if (entry.empty() || static_cast<std::uint8_t>(entry.front()) != kKind) return std::nullopt;
+  if (entry.empty() || kind_of_op(entry) != kKind) return std::nullopt;
   Result<Op> op = decode_op(Bytes::of(std::string(entry)));
   if (!op) return fail(std::move(op));
   return members_of(std::get<SetMastersOp>(op->body).masters);

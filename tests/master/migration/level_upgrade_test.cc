@@ -111,6 +111,23 @@ TEST_F(LevelUpgradeTest, TheBackupPrecedesEveryChangeAndCanBeRestored) {
   EXPECT_TRUE(has_backup(other)) << "the restored log is upgraded as well";
 }
 
+TEST_F(LevelUpgradeTest, TheEntryThatRaisesTheLevelNamesIt) {
+  make_old_masters(1);
+  ASSERT_TRUE(start(first, false));
+  ASSERT_TRUE(ask(bus::MakeDirectory{"/new"}));
+  kill(first);
+  std::vector<std::uint32_t> levels;
+  const std::unique_ptr<Disk> disk = first.platter.mount(world.clock);
+  LogStore log(*disk, world.random, {});
+  LogStore::Replay collect = [&levels](const LogRecord& record) -> Result<> {
+    const std::uint32_t level = record.op.empty() ? 0 : decode_op(record.op).value().header.level;
+    if (level != 0) levels.push_back(level);
+    return {};
+  };
+  ASSERT_TRUE(world.clock.run(log.open(cluster, kEpochMax, kOldDirectories + 1, std::move(collect))));
+  EXPECT_THAT(levels, testing::ElementsAre(kLevel));
+}
+
 TEST_F(LevelUpgradeTest, AFullDiskChangesNothingUntilItHasSpace) {
   make_old_masters(1);
   fill_disk(first);

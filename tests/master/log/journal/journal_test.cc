@@ -69,6 +69,15 @@ TEST_F(JournalTest, ANewLogBeginsAtTheNewestLevel) {
   EXPECT_EQ(replayed.dump(), state.dump());
 }
 
+TEST_F(JournalTest, VersionsBeforeLevelTenCannotReadAnOpThatNamesALevel) {
+  Op op{{}, SetMastersOp{}};
+  op.header.level = kLevel;
+  const std::string text = encode_op(op);
+  EXPECT_GE(static_cast<std::uint8_t>(text.front()), std::variant_size_v<OpBody>);
+  EXPECT_EQ(kind_of_op(text), op.body.index());
+  EXPECT_EQ(decode_op(Bytes::of(text)).value().header.level, kLevel);
+}
+
 TEST_F(JournalTest, AnUnknownLevelIsRefused) {
   EXPECT_FALSE(world.run(journal.commit(SetLevelOp{kLevel + 1})));
   Op op{{}, CreateFileOp{"/f", 3}};
