@@ -194,6 +194,8 @@ TEST_F(OtherVersions, FinalizeNeedsEveryAnswerAndCommitsNothing) {
   ASSERT_FALSE(checked);
   EXPECT_EQ(checked.error().code, Code::conflict);
   EXPECT_THAT(checked.error().message, AllOf(HasSubstr("cs1"), HasSubstr("does not answer"), Not(HasSubstr("cs0"))));
+  EXPECT_THAT(checked.error().message, Not(HasSubstr("Install")));
+  EXPECT_EQ(checked.error().outcome(), Outcome::did_not_happen);
 }
 
 TEST_F(OtherVersions, ARefusedClientIsNamedUntilItStops) {

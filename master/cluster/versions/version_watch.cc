@@ -18,12 +18,15 @@ namespace {
 
 constexpr Duration kVersionDialEvery = 2s;
 constexpr Duration kVersionAnswerTime = 6s;  // allows for a handshake over a slow link
+constexpr Duration kVersionCheckTime = 3s;   // a client waits 5 s for the result
 constexpr std::size_t kDifferencesNamed = 20;
 constexpr std::size_t kVersionTextMax = 64;
+constexpr const char* kSilentNode = "does not answer";
 
-Task<bus::Hello::Reply> ask_for_version(bus::Endpoint& endpoint, bus::Address address) {
+Task<bus::Hello::Reply> ask_for_version(bus::Endpoint& endpoint, bus::Address address,
+                                        Duration patience = kVersionAnswerTime) {
   const bus::Hello hello{endpoint.program()};
-  const bus::CallOptions options{.deadline = kVersionAnswerTime};
+  const bus::CallOptions options{.deadline = patience};
   const bus::Peer peer = bus::Peer::at(std::move(address));
   co_return co_await endpoint.call(peer, hello, options);
 }
@@ -36,7 +39,7 @@ std::optional<OtherVersion> other_version_in(const Result<bus::Hello::Reply>& an
 // Returns an empty text if the node runs this version. `server` is nil for a master.
 std::string version_difference(const Result<bus::Hello::Reply>& answer, ServerId server) {
   if (const std::optional<OtherVersion> other = other_version_in(answer, {})) return std::string(other->text());
-  if (!answer || answer->server != server) return "does not answer";
+  if (!answer || answer->server != server) return kSilentNode;
   const std::string version = answer->program.substr(answer->program.find(' ') + 1, kVersionTextMax);
   return version == GFS_VERSION ? "" : "runs version " + version;
 }
@@ -98,31 +101,37 @@ Task<> VersionWatch::check_all_equal() {
     const bus::Address address = group_.address_of(one.id);
     const std::string machine = machine_name(state_, one);
     nodes.emplace_back("the master on " + (machine.empty() ? address : machine), ServerId());
-    questions.push_back(ask_for_version(endpoint_, address));
+    questions.push_back(ask_for_version(endpoint_, address, kVersionCheckTime));
   }
   for (const auto& [id, known] : state_.servers()) {
     if (bus::is_embedded(known.control)) continue;
     nodes.emplace_back("the chunkserver on " + (known.name.empty() ? known.control : known.name), id);
-    questions.push_back(ask_for_version(endpoint_, known.control));
+    questions.push_back(ask_for_version(endpoint_, known.control, kVersionCheckTime));
   }
   const std::vector<Result<bus::Hello::Reply>> answers = co_await all_of(std::move(questions));
   std::vector<std::string> differences;
+  bool only_silent = true;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const std::string difference = version_difference(answers[i], nodes[i].second);
-    if (!difference.empty()) differences.push_back(nodes[i].first + " " + difference);
+    if (difference.empty()) continue;
+    differences.push_back(nodes[i].first + " " + difference);
+    only_silent = only_silent && difference == kSilentNode;
   }
   for (const RefusedProgram& one : programs()) {
-    if (one.role == "shadow") differences.push_back(fmt::format("{} {}", one.name(), one.version.text()));
+    if (one.role != "shadow") continue;
+    differences.push_back(fmt::format("{} {}", one.name(), one.version.text()));
+    only_silent = false;
   }
   if (differences.empty()) co_return;
   if (const std::size_t all = differences.size(); all > kDifferencesNamed) {
     differences.resize(kDifferencesNamed);
     differences.push_back(fmt::format("and {} more", all - kDifferencesNamed));
   }
-  co_await fail(Code::conflict,
-                "the leader runs gfs {}, but {}. Install the newest of these versions on every machine, and start "
-                "its services",
-                GFS_VERSION, fmt::join(differences, ", "));
+  const char* const advice = only_silent
+                                 ? "Start those services"
+                                 : "Install the newest of these versions on every machine, and start its services";
+  co_await fail(Code::conflict, "the leader runs gfs {}, but {}. {}", GFS_VERSION, fmt::join(differences, ", "),
+                advice);
 }
 
 bool VersionWatch::any_server() const {
