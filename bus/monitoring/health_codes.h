@@ -132,8 +132,9 @@ inline constexpr std::array kHealthCodes{
         "GFS_QUOTA_NEARLY_FULL",
         "a quota will be full within a day; remove files, or use `setpolicy` to raise the quota or to let old files "
         "expire"},
-    HealthCode{"GFS_UPGRADE_UNFINISHED",
-               "version 0.7.0 reported an upgrade that was not finalized; this version never raises the code"},
+    HealthCode{
+        "GFS_UPGRADE_UNFINISHED",
+        "the leader cannot write the backup that precedes an upgrade; free space on the disk of its data directory"},
     HealthCode{"GFS_TRASH_FULL",
                "the trash is full, so its oldest items are purged early; see `trash ls` and `trash purge`"},
     HealthCode{"GFS_TRASH_PURGED",
@@ -175,7 +176,7 @@ constexpr bool is_reported_loss(std::string_view code) {
 // These make the health ERROR; the others WARN.
 constexpr bool is_critical(std::string_view code) {
   return code == "GFS_CHUNKS_LOST" || code == "GFS_OTHER_MASTER" || code == "GFS_MASTER_BEHIND" ||
-         code == "GFS_CLUSTER_FULL";
+         code == "GFS_CLUSTER_FULL" || code == "GFS_UPGRADE_UNFINISHED";
 }
 constexpr std::string_view severity_of(std::string_view code) { return is_critical(code) ? "critical" : "warning"; }
 

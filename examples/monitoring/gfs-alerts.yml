@@ -244,9 +244,9 @@ groups:
         annotations: {summary: "A quota will be full within a day{{ with $labels.subject }}: {{ . }}{{ end }}"}
       - alert: GfsUpgradeUnfinished
         expr: gfs:health_alarm{code="GFS_UPGRADE_UNFINISHED"}
-        for: 5m
-        labels: {severity: warning}
-        annotations: {summary: "An upgrade has not been finalized for a week"}
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "The leader cannot write the backup that precedes an upgrade, and serves nothing"}
       - alert: GfsTrashFull
         expr: gfs:health_alarm{code="GFS_TRASH_FULL"}
         for: 1h

@@ -40,6 +40,7 @@ Task<> write_backup_file(Disk& disk, std::string path, BackupService::Source sou
 }  // namespace
 
 LevelUpgrade::LevelUpgrade(Parts parts) : parts_(parts) {
+  parts_.faults.note_upgrade_fault({});  // of an earlier term
   if (!needs_upgrade(parts_.state)) return;
   parts_.journal.filter([this](const OpBody& body) {
     return has_backup_ && std::holds_alternative<SetLevelOp>(body) ? Result<>() : check_done();
@@ -53,7 +54,6 @@ Result<> LevelUpgrade::check_done() const {
 }
 
 Task<> LevelUpgrade::run() {
-  bus::ReportDirectoryFault fault{.node = hex(parts_.group.raft().self()), .why = {}, .of_backup = true};
   for (int failures = 0; needs_upgrade(parts_.state);) {
     const Result<> done = co_await attempt().outcome();
     if (done) break;
@@ -64,13 +64,12 @@ Task<> LevelUpgrade::run() {
       co_await parts_.executor.sleep(kUpgradePoll);
       continue;
     }
-    fault.why = "its data directory: " + failure_->message;
-    (void)co_await parts_.faults.report(fault, {});
+    parts_.faults.note_upgrade_fault(failure_->message);
     const MasterId heir = parts_.group.followers().best_heir();
     if (++failures >= kFailuresPerLeader && heir.value != 0) (void)parts_.group.hand_over(heir);
     co_await parts_.executor.sleep(kUpgradeAgain);
   }
-  if (!std::exchange(fault.why, {}).empty()) (void)co_await parts_.faults.report(fault, {});
+  parts_.faults.note_upgrade_fault({});
 }
 
 Task<> LevelUpgrade::attempt() {

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/directory_fault.h"
@@ -28,6 +29,10 @@ class DirectoryFaults {
   bool any_damage() const;
   bool any_needs_entries() const;
 
+  // Why this leader cannot write the backup that precedes an upgrade; empty if nothing prevents it.
+  const std::string& upgrade_fault() const { return upgrade_fault_; }
+  void note_upgrade_fault(std::string why) { upgrade_fault_ = std::move(why); }
+
  private:
   struct Fault {
     bus::ReportDirectoryFault report;
@@ -38,6 +43,7 @@ class DirectoryFaults {
 
   Executor& executor_;
   std::map<std::string, Fault> faults_, backups_;
+  std::string upgrade_fault_;
 };
 
 }  // namespace gfs::master

@@ -235,6 +235,7 @@ Task<bus::ClusterStatus::Reply> AdminService::status(bus::ClusterStatus, bus::Ca
   if (state_.directives().repair().balance == 0) reply.codes.emplace_back("GFS_BALANCE_STOPPED");
   if (bad_disk || (faults_ != nullptr && faults_->any_damage())) reply.codes.emplace_back("GFS_DISKS_BAD");
   if (faults_ != nullptr && faults_->any_backup_fault()) reply.codes.emplace_back("GFS_BACKUP_FAILING");
+  if (faults_ != nullptr && !faults_->upgrade_fault().empty()) reply.codes.emplace_back("GFS_UPGRADE_UNFINISHED");
   if (slow_disk) reply.codes.emplace_back("GFS_DISKS_SLOW");
   if (state_.directives().repair().paused == 1) reply.codes.emplace_back("GFS_REPAIR_PAUSED");
   if (repair_.held_back()) reply.codes.emplace_back("GFS_REPAIR_HELD_BACK");

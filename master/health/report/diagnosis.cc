@@ -134,6 +134,8 @@ class HealthFindings {
     if (!one.backup_fault.empty())
       add(one, "GFS_BACKUP_FAILING", "cannot keep its backup in " + one.backup_fault,
           "Check that disk, and that the service may write there.");
+    if (!one.upgrade_fault.empty())
+      add(one, "GFS_UPGRADE_UNFINISHED", "serves nothing: " + one.upgrade_fault, "It then continues by itself.");
     if (!one.other_address.empty()) {
       const auto [first, second] = std::minmax(one.address, one.other_address);
       all_.push_back({"GFS_MASTERS_DUPLICATED", {}, fmt::format("one master runs at both {} and {}", first, second)});
@@ -321,6 +323,10 @@ HealthCause cause_of_outage(const std::string& machine, const MachineOutage& out
     return {fmt::format("{} {}", who, other->text()), advice_on_version(*other, machine)};
   if (const std::string& why = server != nullptr ? server->why_down : outage.master->why_down; !why.empty())
     return {fmt::format("the {} on {} cannot serve ({})", daemon, machine, why), "Check its disk. " + replace};
+  if (server != nullptr && server->awaits_upgrade) {
+    return {who + " ran another version of gfs, and has stopped",
+            "Upgrade it and start it. Otherwise its chunks are repaired after `repair_after_leaving`."};
+  }
   if (server != nullptr && server->maint) return {who + " is down for maintenance"};
   if (server != nullptr && server->unreachable) {
     return {fmt::format("the other servers cannot reach the chunkserver on {}", machine),

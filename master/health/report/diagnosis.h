@@ -45,6 +45,7 @@ struct HealthFacts {
     std::string blocked_port = {}, port_advice = {};  // as in ImpairedServers::Blockage
     std::optional<OtherVersion> other_version = {};   // it is refused
     std::string compatible_version = {};              // if it is served, but its version is not the leader's
+    bool awaits_upgrade = false;                      // it was refused recently, and may have stopped since
   };
   struct Master {
     std::string machine, address;
@@ -55,6 +56,7 @@ struct HealthFacts {
     std::string why_down = {}, damage = {}, backup_fault = {};  // as it has reported itself
     std::optional<OtherVersion> other_version = {};             // it is refused
     std::string other_address = {};                             // of a duplicate
+    std::string upgrade_fault = {};                             // of the leader
   };
   struct OverdueCursor {
     std::string name;

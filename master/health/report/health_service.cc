@@ -109,6 +109,7 @@ HealthFacts::Chunkserver HealthService::facts_of(const std::string& machine, con
   const Server* server = from_.servers.find(info.server);
   if (server == nullptr) return facts;
   facts.other_version = from_.admin.versions().of_server(info.server);
+  facts.awaits_upgrade = awaits_upgrade(from_.state, from_.servers, info.server, now);
   if (facts.state == "up" && info.version != GFS_VERSION) facts.compatible_version = info.version;
   if (info.last_seen_ms >= 0) facts.silence = {std::chrono::milliseconds(info.last_seen_ms)};
   facts.why_down = from_.faults.why_down(info.server.text(), facts.silence.time);
@@ -149,6 +150,7 @@ HealthFacts::Master HealthService::facts_of(const std::string& machine, const bu
   facts.damage = from_.faults.damage_of(hex(info.id));
   facts.other_version = from_.admin.versions().of_master(info.id);
   facts.other_address = from_.group.other_address_of(info.id);
+  if (leads) facts.upgrade_fault = from_.faults.upgrade_fault();
   facts.backup_fault = from_.faults.backup_fault_of(hex(info.id));
   return facts;
 }

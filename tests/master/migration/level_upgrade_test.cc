@@ -140,12 +140,14 @@ TEST_F(LevelUpgradeTest, AFullDiskChangesNothingUntilItHasSpace) {
   EXPECT_EQ(made.error().code, Code::unavailable);
   EXPECT_THAT(made.error().message, HasSubstr("Free space"));
   EXPECT_FALSE(server.registered());
-  EXPECT_THAT(call(first.address, bus::ClusterStatus{}).value().codes, Contains("GFS_BACKUP_FAILING"));
+  EXPECT_THAT(call(first.address, bus::ClusterStatus{}).value().codes, Contains("GFS_UPGRADE_UNFINISHED"));
 
   first.platter.set_capacity(1ull << 40);
   ASSERT_TRUE(ask(bus::MakeDirectory{"/new"}));
   EXPECT_TRUE(wait([&] { return server.registered(); }));
   EXPECT_EQ(backup_of(first)->about.index, kOldDirectories + 1u);
+  EXPECT_THAT(call(first.address, bus::ClusterStatus{}).value().codes,
+              testing::Not(Contains("GFS_UPGRADE_UNFINISHED")));
 }
 
 TEST_F(LevelUpgradeTest, AMasterWhoseServersFollowAnotherWritesNothing) {

@@ -68,6 +68,12 @@ TEST_F(DiagnosisTest, ADaemonIsNamedIfItsMachineRuns) {
   EXPECT_TRUE(diagnose(facts).advice.contains("systemctl status gfs-chunkserver"));
 }
 
+TEST_F(DiagnosisTest, ARefusedServerThatStopsIsNotInPlannedMaintenance) {
+  stop_server(2, "maint");
+  facts.servers[2].maint = facts.servers[2].awaits_upgrade = true;
+  EXPECT_TRUE(summary().starts_with("the chunkserver on pi3 ran another version of gfs, and has stopped"));
+}
+
 TEST_F(DiagnosisTest, AMachineThatStillAnswersPointsToAFirewall) {
   facts.status.address = "tcp://pi2:7500";
   stop_master(0);
