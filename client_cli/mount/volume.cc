@@ -191,6 +191,14 @@ Task<std::string> Volume::connected() {
 
 std::string Volume::trouble() const { return parts_->connection.trouble(); }
 
+Task<std::string> Volume::find_trouble() {
+  if (!trouble().empty()) co_return trouble();
+  Connection& connection = parts_->connection;
+  const Result<> greeted = co_await connection.context.master.connect("connect", connection.now() + 1s).outcome();
+  if (greeted) co_return std::string();
+  co_return greeted.error().text();
+}
+
 bool Volume::is_cut_off() const { return !trouble().empty() || parts_->connection.context.master.silent(); }
 
 void Volume::note_stopping() { parts_->files.note_stopping(); }

@@ -45,6 +45,8 @@ class Volume {
   Task<std::string> connected();
   // Why the latest attempt to reach the cluster failed; empty if it did not.
   std::string trouble() const;
+  // The same, but if no attempt has ended yet, this makes a short one.
+  Task<std::string> find_trouble();
   // Whether calls are waiting for the cluster to come back, instead of making progress.
   bool is_cut_off() const;
   // The caller announces with this that it is about to cancel all calls, and will then call close().

@@ -95,13 +95,14 @@ Result<bool> await_cluster(EventLoop& loop, Volume& volume, Options& options) {
   }
   if (read_only.error().code != Code::deadline) return fail(read_only.error());
   if (!options.needs_master) return false;
-  const std::string trouble = volume.trouble();
+  const std::string trouble = loop.run(volume.find_trouble()).value_or("");
   return fail(Code::unavailable, "no master answered within {}{}{}", format_duration(wait), trouble.empty() ? "" : ": ",
               trouble);
 }
 
 Task<> log_connection(Volume& volume) {
-  log::warn("mount_waits_for_master", {{"why", volume.trouble()}});
+  const std::string trouble = co_await volume.find_trouble();
+  log::warn("mount_waits_for_master", {{"why", trouble}});
   const Result<std::string> read_only = co_await volume.connected().outcome();
   if (!read_only) {
     log::error("mount_unusable", {{"why", read_only.error().text()}});
