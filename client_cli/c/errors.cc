@@ -26,6 +26,8 @@ LastError& last_error() {
 int note(Error error) {
   LastError& last = last_error();
   last.error = std::move(error);
+  // Other advice names options of the shell.
+  if (last.error.code == Code::corrupt && !last.error.advice.empty()) last.error.message += "; " + last.error.advice;
   last.name = name_of(last.error.code);
   last.reasons.clear();
   last.texts.clear();
