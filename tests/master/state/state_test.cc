@@ -41,8 +41,29 @@ TEST(Op, DecodesToWhatWasEncoded) {
   EXPECT_EQ(encode_op(again), text);
   for (std::size_t size = 0; size < text.size(); ++size)
     EXPECT_FALSE(decode_op(Bytes::of(text.substr(0, size)))) << size;
-  text[0] = 99;
+  text[0] = 127;
   EXPECT_EQ(decode_op(Bytes::of(text)).error().code, Code::wrong_version);
+}
+
+template <std::size_t... kKinds>
+std::vector<std::uint32_t> digests_of_empty_ops(std::index_sequence<kKinds...> /*kinds*/) {
+  return {digest_of(OpBody(std::in_place_index<kKinds>))...};
+}
+
+// A request that is repeated after an upgrade is recognized by its stored digest. These are the digests of 0.7.0.
+TEST(Op, NewFieldsDoNotChangeDigests) {
+  const std::vector<std::uint32_t> released = {
+      0x323fad4f, 0xef4943d8, 0x4214861c, 0x58e11e4f, 0xe3395e8b, 0x5a4b3561, 0x4741bd65, 0x82827c48, 0x10db161d,
+      0xac63c862, 0xae5b271a, 0x7d07dcc3, 0x287f8d21, 0x556aded3, 0xa2904b54, 0xede421ff, 0x9e7b3c0b, 0x8b18a6ec,
+      0x08f9f7ac, 0x9c5fd126, 0x28c46692, 0x2196a28a, 0x66c8f6a9, 0x9fffc050, 0x16a9fd5f, 0xa1a66d6d, 0xd22adffb,
+      0x0cbe051d, 0x65e38a92, 0x2a4f9de0, 0x28e50bfa, 0x17d9ca29, 0xe6cbd9d9, 0x468a8e3e, 0x952f86be, 0xe3410d8b,
+      0xcf87ec96, 0x1a51bf90, 0x22f22c42, 0x3e6eae92, 0x3b211cae, 0xf8c95ada, 0x8cbfc041, 0x2df58834, 0xe34d9d86,
+      0xc0069e0b, 0xba2d6afa, 0x8a81b682, 0x2f749a7f, 0xf391d6fa, 0x1738d645, 0x4f47223a, 0x0d073c18, 0x0540c064,
+      0xa93d4595, 0xf884acde, 0x97352ff7, 0x8cfb9c2c, 0xe4f2e28a, 0x1ff62fe9, 0xe4da6366, 0xbc13e656, 0xbb454f2f,
+      0x00ddd6e6, 0x5cb0f887, 0xe670d8b3, 0x5658cb44, 0xdcc27bf0, 0x913cff50, 0x6ff03274, 0xfb5a3b7b, 0x46675af2,
+      0x9b569013, 0x4cbcb1c5, 0x833bc63a, 0x8a42e890, 0x4baec5d3, 0x491a7a89, 0x7d73237b, 0x015cc184, 0xca431020,
+      0x73c5f7a9, 0x471e16c4, 0x303b7975, 0x148c351c};
+  EXPECT_THAT(digests_of_empty_ops(std::make_index_sequence<85>()), testing::ElementsAreArray(released));
 }
 
 TEST(State, OfTwoCreatesOfOneNameOneSucceeds) {
