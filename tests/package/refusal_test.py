@@ -79,6 +79,35 @@ class Refusal(unittest.TestCase):
         self.assertTrue(writer.running(), "a call on the mount must wait")
         self.assertEqual([Path(row["path"]).name for row in self.cluster.json("ls", "/site")], ["before"])
 
+    def check_released_master_refuses(self, master: Daemon) -> None:
+        master.kill()
+        master.arguments[0] = f"{RELEASED}/gfs-master"
+        self.assertNotEqual(master.start().wait_exit(), 0)
+        self.assertIn("a newer program wrote it", master.log())
+        print(f"\nreleased master: {master.log().splitlines()[-1]}")
+
+    def test_the_released_master_refuses_a_new_directory(self) -> None:
+        harness.BIN = CURRENT
+        cluster = Cluster(chunkservers=0)
+        self.addCleanup(cluster.close)
+        cluster.format_and_start().cli("mkdir", "/new")
+        self.check_released_master_refuses(cluster.master)
+
+    def test_the_released_master_refuses_a_directory_right_after_its_upgrade(self) -> None:
+        harness.BIN = RELEASED
+        cluster = Cluster(chunkservers=0)
+        self.addCleanup(cluster.close)
+        cluster.format_and_start().cli("mkdir", "/old")
+        harness.BIN = CURRENT
+        mount = mounts.Mount(cluster, options="timeout=2s")
+        self.addCleanup(mount.kill)
+        self.assertEqual(Daemon.start(mount).wait_exit(), 6)
+        self.assertIn("older version", mount.log())
+        cluster.master.kill(signal.SIGTERM)
+        cluster.master.arguments[0] = harness.program("gfs-master")
+        cluster.master.start().wait_logged("level_raised")
+        self.check_released_master_refuses(cluster.master)
+
     def wait_for_events(self, subscriber: Daemon, stage: str) -> None:
         def arrives() -> bool:  # a notice is lost until its socket has connected
             self.cluster.cli("mkdir", "-p", f"/site/{stage}/{os.urandom(4).hex()}")
