@@ -62,6 +62,9 @@ enum class FileType : std::uint8_t { file = 1, directory = 2, link = 3 };  // li
 // A special file has the type `file` and no content, so a client that does not know this enum sees an empty file.
 enum class SpecialFile : std::uint8_t { none = 0, fifo = 1, socket = 2, character_device = 3, block_device = 4 };
 
+// What the appends to a file are. Readers of records skip raw bytes, so a file takes only the kind of its first append.
+enum class AppendKind : std::uint8_t { unknown = 0, records = 1, raw = 2 };
+
 // Names the mount that holds locks on a file, in a request to write to it. The master answers `refused` if the mount has
 // lost its locks since (mount.h).
 struct LockHolder {

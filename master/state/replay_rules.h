@@ -67,6 +67,8 @@ class ReplayRules {
   bool records_last_writers = level_ >= 9;     // a mount's late close does not complete another writer's file
   bool revises_unsynced_bytes = level_ >= 9;   // cuts and claims beyond the logged size change the revision
   bool has_work_records = level_ >= 9;         // dead letters are counted, and alerts have room for subjects
+
+  bool has_append_kinds = level_ >= 10;  // a file takes either records or raw appends
 };
 
 }  // namespace gfs::master

@@ -246,6 +246,10 @@ struct LocateForWrite {
 // A client that copies a log with its offsets uses `first` to reach a later chunk. A file without chunks then begins at
 // that chunk, as if the earlier ones had expired. Any other file advances by one chunk per request, until its last
 // chunk is `first`: the master seals the last chunk, even if it is empty.
+//
+// The first request with an `append_kind` fixes the file's kind. If a file without a kind has content, as a copy does,
+// the master first has the client examine its first bytes.
+//   invalid_argument: the file takes the other kind
 struct LocateForAppend {
   static constexpr std::string_view kind = "master.locate_for_append";
   static constexpr Roles senders = kWriters;
@@ -253,15 +257,23 @@ struct LocateForAppend {
   Places places() const { return {.inodes = {inode}}; }
   struct Reply {
     ChunkLayout layout;
-    std::int64_t now_ms = 0;  // the master's time; never goes back
-    GFS_FIELDS(layout, now_ms);
+    std::int64_t now_ms = 0;    // the master's time; never goes back
+    std::int64_t examine = -1;  // a chunk index instead of a layout: ask again, and say what that chunk begins with
+    std::size_t unused_fields() const { return examine < 0 ? 1 : 0; }
+    GFS_FIELDS(layout, now_ms, examine);
   };
+  // `nothing`: the chunk is empty or lost, or begins with zeros.
+  enum class FirstBytes : std::uint8_t { unexamined = 0, nothing = 1, record = 2, other = 3 };
   InodeId inode;
   Version failed;  // as in LocateForWrite, for the chunk that was the last one
   ServerId unreachable;
   std::uint32_t first = 0;  // the lowest chunk index that the client wants
   LockHolder holder = {};
-  GFS_FIELDS(inode, failed, unreachable, first, holder);
+  AppendKind append_kind =
+      AppendKind::unknown;  // unknown is for copies of logs: it is never refused, and fixes nothing
+  FirstBytes first_bytes = FirstBytes::unexamined;
+  std::size_t unused_fields() const { return append_kind == AppendKind::unknown ? 2 : 0; }
+  GFS_FIELDS(inode, failed, unreachable, first, holder, append_kind, first_bytes);
 };
 
 // Sets the size of a file. A file that grows reads as zeros there, and gets no chunk. Ordered with the writes.

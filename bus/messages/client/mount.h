@@ -38,9 +38,13 @@ struct InodeRecord {
   bool watched = false;       // as in FileInfo
   // As in WriteState, if a mount with a SubtreeLease may open the file for reading without a request. Otherwise -1.
   std::int64_t revision = -1;
-  std::size_t unused_fields() const { return revision >= 0 ? 0 : watched ? 1 : takes_claims ? 2 : 3; }
+  AppendKind append_kind = AppendKind::unknown;
+  std::size_t unused_fields() const {
+    if (append_kind != AppendKind::unknown) return 0;
+    return revision >= 0 ? 1 : watched ? 2 : takes_claims ? 3 : 4;
+  }
   GFS_FIELDS(inode, parent, type, special, attributes, ctime_ns, atime_ns, size, links, device, replicas, chunks, pack,
-             offset, appends, xattrs, read_only, holes, room, takes_claims, watched, revision);
+             offset, appends, xattrs, read_only, holes, room, takes_claims, watched, revision, append_kind);
 };
 
 // The leader's promise that no client except the mount has changed these directories, or anything below them, after the

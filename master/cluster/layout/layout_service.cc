@@ -33,6 +33,14 @@ bool is_cutting_sealed_chunk(const MasterState& state, InodeId file) {
   return chunk && chunk->sealed;
 }
 
+// Copies, and the logs of earlier releases, have no recorded kind. Their content shows it.
+bus::AppendKind kind_held(const Inode& file, bus::LocateForAppend::FirstBytes first_bytes) {
+  using enum bus::LocateForAppend::FirstBytes;
+  if (file.append_kind != bus::AppendKind::unknown) return file.append_kind;
+  if (first_bytes == record) return bus::AppendKind::records;
+  return first_bytes == other && file.appends ? bus::AppendKind::raw : bus::AppendKind::unknown;
+}
+
 }  // namespace
 
 void LayoutService::serve() {
@@ -191,12 +199,20 @@ Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForA
   const Inode* inode = co_await state_.names().file(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.mounts().check_holder(ask.holder);
+  co_await check_append_kind(state_, ask.inode, kind_held(*inode, ask.first_bytes), ask.append_kind);
+  const bool fixes_kind = ask.append_kind != bus::AppendKind::unknown && inode->append_kind == bus::AppendKind::unknown;
+  if (fixes_kind && inode->chunks > 0 && ask.first_bytes == bus::LocateForAppend::FirstBytes::unexamined) {
+    const std::uint64_t first = state_.names().retention().begin(ask.inode) / state_.chunk_size();
+    co_return bus::LocateForAppend::Reply{.examine = static_cast<std::int64_t>(first)};
+  }
   const WaitingWriters::Request waiting(layout_.writers, ask.inode);
   if (!inode->appends) {
     co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, kChunksMax);
-    co_await mark_for_appends(ask.inode);
-  } else if (inode->unpadded) {
-    co_await pad_log(ask.inode);
+    co_await mark_for_appends(ask.inode, ask.append_kind);
+  } else {
+    if (inode->unpadded) co_await pad_log(ask.inode);
+    const MarkAppendOp op{.inode = ask.inode, .kind = ask.append_kind};
+    if (fixes_kind) (void)co_await journal_.commit(op);
   }
   if (ask.first > 0) co_await advance_towards(ask.inode, ask.first);
   for (int round = 0; round < kEndRoundsMax; ++round) {
@@ -233,7 +249,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForA
 }
 
 // The copy of a packed file needs no padding, so the commit overlaps its activation.
-Task<> LayoutService::mark_for_appends(InodeId file) {
+Task<> LayoutService::mark_for_appends(InodeId file, bus::AppendKind kind) {
   const std::uint64_t size = (co_await state_.names().file(file))->size;
   const std::optional<ChunkPart> part = state_.chunks().part(file);
   const std::uint64_t truncation = layout_.truncation.last_begun(file);
@@ -249,7 +265,7 @@ Task<> LayoutService::mark_for_appends(InodeId file) {
   } else {
     co_await pad_to_size(file);
   }
-  const MarkAppendOp op{file};
+  const MarkAppendOp op{.inode = file, .kind = kind};
   (void)co_await journal_.commit(op);
 }
 

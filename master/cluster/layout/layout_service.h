@@ -68,7 +68,7 @@ class LayoutService {
   Task<> pad_to_size(InodeId file);
   // The same for a file that takes appends. Then logs that a shorter chunk means a loss again.
   Task<> pad_log(InodeId file);
-  Task<> mark_for_appends(InodeId file);
+  Task<> mark_for_appends(InodeId file, bus::AppendKind kind);
   // One step of bus::LocateForAppend::first.
   Task<> advance_towards(InodeId file, std::uint32_t first);
   Task<> before_truncation(InodeId file, std::uint64_t size);

@@ -107,6 +107,7 @@ bus::InodeRecord record_of(const MasterState& state, InodeId id) {
     record.offset = part->offset;
   }
   record.appends = inode.appends;
+  record.append_kind = inode.append_kind;
   record.takes_claims = true;
   record.watched = info.watched;
   record.xattrs = !names.xattrs().find(id).empty();

@@ -246,6 +246,8 @@ std::string dump_names(const Namespace& names) {
     if (found.incomplete) more += "  incomplete\n";
     if (found.written != 0) more += fmt::format("  written {} by {}\n", +found.written, +found.writer);
     if (found.order != 0) more += fmt::format("  order {}\n", +found.order);
+    if (found.append_kind != bus::AppendKind::unknown)
+      more += found.append_kind == bus::AppendKind::records ? "  records\n" : "  raw appends\n";
     if (found.revision != 0) more += fmt::format("  revision {}\n", +found.revision);
     if (const std::string xattrs = names.xattrs().find(id); !xattrs.empty())
       more += fmt::format("  xattrs {} {:08x}\n", xattrs.size(), crc32c(xattrs));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/mutant.h"
 #include "bus/files/restored_order.h"
 #include "master/state/epoch.h"
 #include "master/state/event_builder.h"
@@ -171,9 +172,29 @@ Decision apply_op(StateUpdate& update, const NoteCutOp& op) {
   return added ? Decision{} : refusal(std::move(added).error());
 }
 
+Result<> check_append_kind(const MasterState& state, InodeId file, bus::AppendKind held, bus::AppendKind wanted) {
+  using enum bus::AppendKind;
+  if (wanted > raw) return fail(Code::invalid_argument, "{} is no kind of append", static_cast<int>(wanted));
+  if (held == unknown || wanted == unknown || held == wanted || MUTANT("file_takes_both_kinds")) return {};
+  if (held == records) {
+    return fail(Code::invalid_argument,
+                "{} holds records, and its readers would skip raw bytes; append a record, or use another file",
+                state.names().name_of(file));
+  }
+  return fail(Code::invalid_argument,
+              "{} holds raw appends, which a record's frame would garble; append raw bytes, or use another file",
+              state.names().name_of(file));
+}
+
 Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
+  if (op.kind != bus::AppendKind::unknown && update.rules().has_append_kinds) {
+    Result<> fits = check_append_kind(update.state, op.inode, update.names.inode(op.inode)->append_kind, op.kind);
+    if (!fits) return refusal(std::move(fits).error());
+    update.names.inodes().change(op.inode)->append_kind = op.kind;
+    if (update.names.inode(op.inode)->appends) return {};  // users see no change, so the ctime stays
+  }
   if (op.first == 0 && update.names.inode(op.inode)->unpadded) {
     update.names.inodes().change(op.inode)->unpadded = false;  // users see no change, so the ctime stays
     return {};
