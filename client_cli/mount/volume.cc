@@ -25,7 +25,7 @@ MountStep step_of(MountStep::Kind kind, DirectoryEntry entry) {
 
 Task<> open_session(Invalidator* invalidator, Session* session, Executor* executor) {
   while (!co_await invalidator->root_found().outcome()) co_await executor->sleep(1s);
-  if (co_await invalidator->root_found()) co_await session->open();
+  if (!session->is_reader()) co_await session->open();
 }
 
 Task<> wait_for(Future<void> done) { co_await std::move(done); }
@@ -54,7 +54,7 @@ Volume::Parts::Parts(Executor& executor, Random& random, bus::Bus& bus, Kernel& 
 }
 
 Task<Node*> Volume::Parts::node(NodeId id) {
-  if (nodes.root().value == 0) (void)co_await invalidator.root_found();
+  if (nodes.root().value == 0) co_await invalidator.root_found();
   Node* found = nodes.find(id);
   if (found == nullptr) co_await fail(Code::stale_version, "inode {} has not been looked up", InodeId{id});
   co_return found;
@@ -182,7 +182,8 @@ Volume::Volume(Executor& executor, Random& random, bus::Bus& bus, Kernel& kernel
 Volume::~Volume() = default;
 
 Task<std::string> Volume::connected() {
-  (void)co_await parts_->invalidator.root_found();
+  co_await parts_->invalidator.root_found();
+  if (parts_->session.is_reader()) co_return std::string("the key has the role reader");
   const Result<> opened = co_await parts_->session.open().outcome();
   if (!opened && opened.error().code == Code::read_only) co_return opened.error().message;
   co_await Result<>(opened);

@@ -128,7 +128,7 @@ struct MountLook {
     std::vector<ChunkLayout> layout;  // kLayout: the first chunks, never older than `record`; may be empty
     Space space;                      // kSpace: for new files in this directory
     std::int64_t wall_ms = 0;         // the master's wall clock
-    bool writable = false;            // the key allows a session
+    bool writable = false;            // the key allows changes
     WriteState writes = {};           // kWriteState
     bool takes_punches = false;       // always set with kGaps, for other clients: WriteChunk::punch is accepted
     SubtreeLease lease = {};
@@ -174,12 +174,16 @@ struct MountList {
   GFS_FIELDS(directory, after, limit, names, lease);
 };
 
-// Begins a session. A repeat does nothing. Only the same key can use the session.
+// Begins a session. A repeat does nothing. Only the same key can use the session. The session of a reader's key can only
+// take shared locks, and gets no tokens.
 //   too_large: there are too many sessions
 struct MountOpen {
   static constexpr std::string_view kind = "mount.open";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   static constexpr std::uint64_t kLeaseMs = 10'000;
+  // When a lock of a reader's key has kept a writer out for this long, its session's requests fail with `unavailable`
+  // until its lease has expired and it has been fenced.
+  static constexpr std::uint64_t kReaderPatienceMs = 20'000;
   static constexpr std::size_t kTextMax = 4096;
   Places places() const { return Places::none(); }
   using Reply = Done;
@@ -191,7 +195,7 @@ struct MountOpen {
 // Ends a session and releases its locks. not_found.
 struct MountClose {
   static constexpr std::string_view kind = "mount.close";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   Places places() const { return Places::none(); }
   using Reply = Done;
   std::uint64_t mount = 0;
@@ -289,7 +293,7 @@ struct MountStep {
 //   stale_version: `inode` or a directory no longer exists · read_only: it is in a snapshot
 struct MountApply {
   static constexpr std::string_view kind = "mount.apply";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   static constexpr std::size_t kStepsMax = 512;
   static constexpr std::size_t kBytesMax = 512 << 10;  // encoded
   Places places() const { return Places::none(); }
@@ -331,7 +335,7 @@ struct MountCounters {
 //   not_found: there is no such session
 struct MountWait {
   static constexpr std::string_view kind = "mount.wait";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   Places places() const { return Places::none(); }
   struct Reply {
     std::uint64_t term = 0;
@@ -351,7 +355,7 @@ struct MountWait {
 // lease has expired. It grants nothing; a step does that.
 struct MountAwaitLock {
   static constexpr std::string_view kind = "mount.await_lock";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   Places places() const { return Places::none(); }
   struct Reply {
     bool free = false;

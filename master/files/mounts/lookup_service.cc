@@ -36,7 +36,7 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.stamp = bus::stamp_of(state_.epoch(), state_.index());
   reply.moved = co_await moved_names(ask.path.empty() ? ask.inode : found, ask.names, limit);
   reply.wall_ms = executor_.wall_now();
-  reply.writable = (caller.role & bus::kWriters) != 0;
+  reply.writable = !is_reader(caller);
   reply.lease = leases_.grant(ask.lease, ask.name.empty() ? found : ask.inode, limit_of(caller), executor_.now());
   if (found.value == 0) co_return reply;
   if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, OpenInodes::kJustOpened);
@@ -46,6 +46,7 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.takes_punches = (ask.wants & bus::MountLook::kGaps) != 0;
   if ((ask.wants & bus::MountLook::kWriteState) != 0)
     reply.writes = write_state(state_, found, state_.time_at(executor_.now()));
+  if (reply.record.read_only) reply.writes.rewritten = false;  // a snapshot is one state, which nobody will change
   reads_.release({found, ask.reader});
   if ((ask.wants & bus::MountLook::kHold) != 0 && reply.writes.known) reads_.hold({found, ask.reader}, executor_.now());
   add_room(reply.record, state_, servers_, executor_.now());
