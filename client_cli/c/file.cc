@@ -1,15 +1,12 @@
 // Open files, and reads and writes by position.
 #include <algorithm>
-#include <atomic>
 #include <cstring>
 #include <limits>
 #include <optional>
 #include <vector>
 
 #include "client_cli/c/calls.h"
-#include "client_cli/client/io/file_map.h"
 #include "client_cli/client/io/open_file.h"
-#include "client_cli/client/record_format.h"
 
 using namespace gfs;  // the C API is in the global namespace
 using client::Filesystem;
@@ -24,9 +21,6 @@ struct gfs_file {
   const c::Core core;
   std::shared_ptr<client::File> file;      // a replacement that is shortened gets a new one
   const std::optional<c::Place> replaces;  // with GFS_REPLACE: where the file is published on close
-  const client::FileMap gaps = {};         // with GFS_READ_GAPLESS: the gaps that the handle leaves out
-  const bool shows_gaps = false;           // with GFS_READ, if the file may have some
-  std::atomic<bool> has_read_gap = false;
 
   // Used on the client's thread. Only a replacement streams its writes, because it is invisible until it is complete.
   std::uint64_t end = 0;         // the end of the written data, including writes in flight
@@ -35,7 +29,6 @@ struct gfs_file {
   std::vector<Missing> missing;  // failed ranges that have not been rewritten yet
   Semaphore turn{1};             // serializes the calls
   c::HandleUses uses;
-  std::optional<client::FileMap> shown_gaps;  // looked up after the first read that returns a zero
 };
 
 namespace {
@@ -51,28 +44,12 @@ Task<std::uint64_t> write(std::shared_ptr<client::File> file, std::uint64_t offs
   co_return size;
 }
 
-// A file, and the gaps that its offsets leave out.
-struct View {
-  std::shared_ptr<client::File> file;
-  const client::FileMap* gaps = nullptr;
+std::uint64_t shown_size(const gfs_file* file) { return std::max(file->end, file->file->size()); }
 
-  std::uint64_t size() const { return gaps == nullptr ? file->size() : gaps->shown_size(file->size()); }
-  // Reads up to the next gap. The result is empty at the end of the file.
-  Task<Bytes> read_piece(std::uint64_t offset, std::size_t most) const {
-    if (offset >= size()) co_return Bytes();
-    const auto run = gaps == nullptr ? client::FileMap::Run{offset, most} : gaps->locate(offset);
-    co_return co_await file->read(run.offset, std::min<std::uint64_t>({kPiece, most, run.size}));
-  }
-};
-
-View view_of(const gfs_file* file) { return {file->file, &file->gaps}; }
-
-std::uint64_t shown_size(const gfs_file* file) { return std::max(file->end, view_of(file).size()); }
-
-Task<std::uint64_t> read(View view, std::uint64_t offset, char* to, std::size_t size) {
+Task<std::uint64_t> read(std::shared_ptr<client::File> file, std::uint64_t offset, char* to, std::size_t size) {
   std::size_t done = 0;
   while (done < size) {
-    const Bytes piece = co_await view.read_piece(offset + done, size - done);
+    const Bytes piece = co_await file->read(offset + done, std::min(kPiece, size - done));
     if (piece.empty()) break;
     std::memcpy(to + done, piece.data(), piece.size());
     done += piece.size();
@@ -127,26 +104,10 @@ Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t s
   co_return co_await std::move(written);
 }
 
-Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file);
-
-// The read has succeeded, so a failure to find the gaps is no error. The next read tries again.
-Task<> note_gaps_in(gfs_file* file, std::uint64_t offset, std::string_view data) {
-  if (!file->shows_gaps || file->has_read_gap || !data.contains('\0')) co_return;
-  if (!file->shown_gaps) {
-    Result<client::FileMap> found = co_await find_gaps(file->file).outcome();
-    if (!found) co_return;
-    file->shown_gaps = *std::move(found);
-  }
-  if (file->shown_gaps->shown_size(offset + data.size()) - file->shown_gaps->shown_size(offset) < data.size())
-    file->has_read_gap = true;
-}
-
 Task<std::uint64_t> read_from(gfs_file* file, std::uint64_t offset, char* to, std::size_t size) {
   const Semaphore::Held turn = co_await serialize_call(file);
   co_await wait_for_writes(file);
-  const std::uint64_t done = co_await read(view_of(file), offset, to, size);
-  co_await note_gaps_in(file, offset, {to, done});
-  co_return done;
+  co_return co_await read(file->file, offset, to, size);
 }
 
 Task<> sync(gfs_file* file) {
@@ -229,57 +190,12 @@ Task<std::shared_ptr<client::File>> open_path(Filesystem& filesystem, std::strin
   co_return co_await filesystem.open(std::move(real), how);
 }
 
-Task<bool> starts_with_record(std::shared_ptr<client::File> file) {
-  const client::Written first = co_await file->read_written(file->info().begin);
-  co_return first.bytes.size() >= client::kRecordHeader&& client::record_at(first.bytes.view()).what !=
-      client::RecordFound::What::nothing;
-}
-
-// The gaps come from the layouts, which shadows serve too, unlike the requests of a mount.
-Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file) {
-  constexpr std::uint32_t kPage = 256;  // a smaller page fails if retention has deleted its first chunk
-  const client::FileInfo& info = file->info();
-  if (!info.appends) co_return client::FileMap();
-  client::Context& context = static_cast<client::OpenFile&>(*file).context();
-  const std::uint64_t chunk_size = context.master.chunk_size();
-  std::vector<std::uint64_t> gaps;
-  for (std::uint64_t first = info.begin / chunk_size; first * chunk_size < file->size(); first += kPage) {
-    bus::LocateForRead ask{info.inode, static_cast<std::uint32_t>(first), kPage, true};
-    const bus::LocateForRead::Reply page = co_await context.master.ask(ask, "open " + info.path, context.deadline());
-    for (const bus::ChunkLayout& chunk : page.layout) {
-      if (chunk.sealed && !chunk.packed && chunk.length < chunk_size)
-        gaps.push_back(chunk.index * chunk_size + chunk.length);
-    }
-  }
-  if (gaps.empty()) co_return client::FileMap();
-  // Framed records keep their gaps, so that each record has the same offset and chunk in a copy.
-  if (co_await starts_with_record(file)) co_return client::FileMap();
-  co_return client::FileMap(chunk_size, gaps, info.begin, 0);
-}
-
-// The layouts lack the gaps of deleted chunks, without which the offsets shift whenever retention runs.
-Task<client::FileMap> find_gaps_after_retention(std::shared_ptr<client::File> file) {
-  client::Context& context = static_cast<client::OpenFile&>(*file).context();
-  const bus::MountLook ask{.inode = file->info().inode, .wants = bus::MountLook::kGaps};
-  const bus::MountLook::Reply reply = co_await context.master.ask(ask, "open " + file->info().path, context.deadline());
-  if ((reply.gaps.empty() && reply.expired_gaps == 0) || co_await starts_with_record(file)) co_return client::FileMap();
-  co_return client::FileMap(context.master.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
-}
-
 Task<gfs_file*> open(Filesystem& filesystem, c::Core core, std::string path, int how) {
-  if (how == GFS_READ_GAPLESS || how == GFS_READ_AS_MOUNT) {
-    std::shared_ptr<client::File> file = co_await filesystem.open(std::move(path), Filesystem::Open::read);
-    const bool has_deleted_gaps = how == GFS_READ_AS_MOUNT && file->info().begin > 0;
-    Task<client::FileMap> finding = has_deleted_gaps ? find_gaps_after_retention(file) : find_gaps(file);
-    client::FileMap gaps = co_await std::move(finding);
-    co_return new gfs_file{std::move(core), std::move(file), std::nullopt, std::move(gaps)};
-  }
   if (how < GFS_READ || how > GFS_REPLACE) co_await fail(Code::invalid_argument, "{} is no way to open a file", how);
   if (how != GFS_REPLACE) {
     std::shared_ptr<client::File> file =
         co_await open_path(filesystem, std::move(path), static_cast<Filesystem::Open>(how));
-    const bool shows_gaps = how == GFS_READ && c::shown(file->info()).may_have_gaps != 0;
-    co_return new gfs_file{std::move(core), std::move(file), std::nullopt, {}, shows_gaps};
+    co_return new gfs_file{std::move(core), std::move(file), std::nullopt};
   }
   c::Place place = co_await c::place_of(filesystem, std::move(path));
   std::shared_ptr<client::File> file = co_await filesystem.begin_file(place.path);
@@ -306,8 +222,7 @@ std::int64_t gfs_read(gfs_client* client, const char* path, std::uint64_t offset
     if (!name) return c::note(std::move(name).error());
     return c::number_of<std::uint64_t>(client->core, [&](Filesystem& filesystem) -> Task<std::uint64_t> {
       std::shared_ptr<client::File> file = co_await filesystem.open(*name, Filesystem::Open::read);
-      View view{std::move(file)};
-      co_return co_await read(std::move(view), offset, static_cast<char*>(to), size);
+      co_return co_await read(std::move(file), offset, static_cast<char*>(to), size);
     });
   });
 }
@@ -365,8 +280,6 @@ std::int64_t gfs_file_size(gfs_file* file) {
   });
 }
 
-int gfs_file_has_read_gap(const gfs_file* file) { return file != nullptr && file->has_read_gap ? 1 : 0; }
-
 int gfs_file_stat(gfs_file* file, gfs_info* info) {
   c::Returned found;
   const std::int64_t code = c::run({.on = file, .what = GFS_CALL_FILE_STAT}, &found);
@@ -388,12 +301,12 @@ int gfs_file_drop(gfs_file* file) {
 
 namespace {
 
-Task<Bytes> read(View view, std::uint64_t offset, std::size_t size) {
-  Bytes first = co_await view.read_piece(offset, size);
-  if (first.size() == size || offset + first.size() >= view.size()) co_return first;
+Task<Bytes> read(std::shared_ptr<client::File> file, std::uint64_t offset, std::size_t size) {
+  Bytes first = co_await file->read(offset, std::min(kPiece, size));
+  if (first.size() == size || offset + first.size() >= file->size()) co_return first;
   std::string all(first.view());
   for (Bytes more = std::move(first); !more.empty() && all.size() < size;) {
-    more = co_await view.read_piece(offset + all.size(), size - all.size());
+    more = co_await file->read(offset + all.size(), std::min(kPiece, size - all.size()));
     all += more.view();
   }
   co_return Bytes::of(std::move(all));
@@ -408,8 +321,7 @@ Task<c::Returned> call_client(Filesystem& filesystem, gfs_call given, c::Core co
   const auto how = given.what == GFS_CALL_READ ? Filesystem::Open::read : Filesystem::Open::create;
   std::shared_ptr<client::File> file = co_await open_path(filesystem, path, how);
   if (given.what == GFS_CALL_READ) {
-    View view{std::move(file)};
-    done.bytes = co_await read(std::move(view), given.offset, given.size);
+    done.bytes = co_await read(std::move(file), given.offset, given.size);
     done.value = static_cast<std::int64_t>(done.bytes.size());
     co_return done;
   }
@@ -427,8 +339,7 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
     case GFS_CALL_FILE_READ: {
       const Semaphore::Held turn = co_await serialize_call(file);
       co_await wait_for_writes(file);
-      done.bytes = co_await read(view_of(file), given.offset, given.size);
-      co_await note_gaps_in(file, given.offset, done.bytes.view());
+      done.bytes = co_await read(file->file, given.offset, given.size);
       done.value = static_cast<std::int64_t>(done.bytes.size());
       break;
     }

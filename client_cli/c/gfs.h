@@ -146,7 +146,7 @@ typedef struct gfs_info {
   int64_t mode, uid, gid; /* -1 if not set */
   uint32_t type;          /* gfs_type */
   uint32_t replicas;
-  uint64_t may_have_gaps; /* 1: the size may be smaller with GFS_READ_GAPLESS */
+  uint64_t begin; /* retention has deleted the bytes before this offset; `size` still counts them */
   uint64_t reserved[7];
 } gfs_info;
 
@@ -191,8 +191,8 @@ GFS_API int gfs_chown(gfs_client* client, const char* path, int64_t uid, int64_t
 GFS_API int gfs_utime(gfs_client* client, const char* path, int64_t mtime_ns);
 
 /* ---- File data. Reads and writes return the number of bytes, which is less than `size` only at the end of the
- * file. An appended file can have a gap at the end of each chunk. Offsets and sizes count these gaps, which read as
- * zeros. To get only the file's content, use GFS_READ_GAPLESS or gfs_download(). */
+ * file. An offset is the number of bytes before it. A read or write before gfs_info.begin fails with
+ * GFS_NOT_KEPT, so start there to read all that a log still has. */
 GFS_API int64_t gfs_read(gfs_client* client, const char* path, uint64_t offset, void* to, size_t size);
 /* Writes at `offset`, and creates the file if it is missing. Returns when the data is synced to disk on all
  * replicas. */
@@ -238,13 +238,10 @@ GFS_API int gfs_copy(gfs_client* client, const char* source, const char* target,
  * shows the file as it was when it was opened, plus the changes made through this handle. */
 typedef enum gfs_how {
   GFS_READ = 0,
-  GFS_WRITE = 1,        /* read and write an existing file */
-  GFS_CREATE = 2,       /* read and write; create the file if it is missing */
-  GFS_CREATE_NEW = 3,   /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
-  GFS_REPLACE = 4,      /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
-  GFS_READ_GAPLESS = 5, /* read as a mount does: data, offsets and size leave out the gaps. A file of framed records
-                        * keeps its gaps, so that the offsets of its records stay valid */
-  GFS_READ_AS_MOUNT = 6 /* the same, but offsets also leave out the gaps of chunks that retention has deleted */
+  GFS_WRITE = 1,      /* read and write an existing file */
+  GFS_CREATE = 2,     /* read and write; create the file if it is missing */
+  GFS_CREATE_NEW = 3, /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
+  GFS_REPLACE = 4     /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
 } gfs_how;
 GFS_API gfs_file* gfs_file_open(gfs_client* client, const char* path, int how);
 GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t size);
@@ -253,8 +250,6 @@ GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t 
 GFS_API int64_t gfs_file_write(gfs_file* file, uint64_t offset, const void* from, size_t size);
 GFS_API int gfs_file_sync(gfs_file* file);
 GFS_API int64_t gfs_file_size(gfs_file* file);
-/* Returns 1 if a read with GFS_READ has returned zeros that GFS_READ_GAPLESS leaves out, and otherwise 0. It never waits. */
-GFS_API int gfs_file_has_read_gap(const gfs_file* file);
 /* Like fstat(), describes the open file. The size is that of gfs_file_size(). */
 GFS_API int gfs_file_stat(gfs_file* file, gfs_info* info);
 /* Like ftruncate(), shortens the open file, or extends it with zeros. It fails with GFS_NOT_FOUND if the file was removed.
@@ -514,8 +509,7 @@ typedef struct gfs_machine {
 typedef struct gfs_split {
   const char* token; /* for gfs_read_split(). It is ASCII text that can be stored or sent, and grants no access */
   const char* path;
-  /* The split has the bytes, lines or records whose last byte is in this range. The offsets of records are those of
-   * gfs_follow(). The others leave out the gaps, as a mount does. */
+  /* The split has the bytes, lines or records whose last byte is in this range. */
   uint64_t offset, length;
   const gfs_machine* machines; /* those that store the range and are up. A hole has none */
   size_t machines_count;

@@ -37,13 +37,6 @@ bool is_awaited(const StreamRequest& request, const Result<T>& opened) {
   return request.waits_for_file && !opened && opened.error().code == Code::not_found;
 }
 
-// A reader may start in the middle of a record, whose rest is no reason for a report.
-client::UnframedHandler unframed_after_start(const StreamRequest& request) {
-  return [report = request.group.on_unframed, start = request.offset](std::uint64_t offset, std::uint64_t size) {
-    if (report && (start == 0 || offset != start)) report(offset, size);
-  };
-}
-
 // The records of a file, which are not acknowledged.
 class RecordSource : public Source {
  public:
@@ -76,8 +69,9 @@ class ExistingRecords final : public RecordSource {
   Task<> open() {
     std::shared_ptr<client::File> file = co_await filesystem_.open(request_.path, client::Filesystem::Open::read);
     end_ = file->size();
-    reader_.emplace(std::move(file), filesystem_.chunk_size(), request_.offset);
-    reader_->on_unframed(unframed_after_start(request_));
+    co_await client::check_record_offset(file, request_.offset);
+    reader_.emplace(std::move(file), request_.offset);
+    reader_->on_unframed(request_.group.on_unframed);
   }
 
   client::Filesystem& filesystem_;
@@ -90,7 +84,7 @@ class FollowSource final : public RecordSource {
  public:
   FollowSource(client::Filesystem& filesystem, StreamRequest request)
       : filesystem_(filesystem), request_(std::move(request)), follower_(filesystem, request_.path, request_.offset) {
-    follower_.on_unframed(unframed_after_start(request_));
+    follower_.on_unframed(request_.group.on_unframed);
   }
 
   Task<> begin() override {

@@ -3,7 +3,7 @@
 //   filesystem.cc         files, names, trash, snapshots, events
 //   admin.cc              servers, repair, masters, keys
 //   filesystem_packs.cc   small files, in packs
-//   filesystem_inodes.cc  ctime, extended attributes and gapless offsets
+//   filesystem_inodes.cc  ctime and extended attributes
 #pragma once
 
 #include <map>
@@ -32,7 +32,8 @@ struct Admin::Parts {
 
   // Whether acknowledged bytes may be missing from the master's size: the file's chunks have room for more.
   bool may_be_longer(const FileInfo& info) const {
-    return info.type == FileType::file && !info.packed && info.size < info.chunks * context.master.chunk_size();
+    return info.type == FileType::file && !info.packed &&
+           info.end_address() < info.chunks * context.master.chunk_size();
   }
 
   std::shared_ptr<FileAppender> appender(const FileInfo& info, const AppendOptions& options) {
@@ -48,6 +49,9 @@ struct Admin::Parts {
     }
     return file;
   }
+
+  // Adds the acknowledged bytes that the master has not heard of to `info`.
+  Task<ChunkReader::End> measure(FileInfo* info, ChunkReader::For purpose, Instant deadline);
 
   // Looks up the file for open(), and follows links.
   Task<FileInfo> find_file(std::string path, Instant deadline, MasterClient::AnswerFrom from);

@@ -3,6 +3,8 @@
 // Paths are absolute ("/a/b") and have at most 4096 bytes. A component has at most 255 bytes; ".", "..", empty ones and
 // NUL are refused.
 //
+// Sizes and positions in these messages are addresses (bus/files/file_map.h), unless a comment says otherwise.
+//
 // The master remembers its answer to each change by the RequestId in the envelope: a repeated message gets that answer.
 #pragma once
 
@@ -211,7 +213,9 @@ struct LocateForRead {
     // Changes with each truncation of the file. During one it is kTruncating, and a chunk may be shorter than `size` says.
     std::uint64_t truncation = 0;
     static constexpr std::uint64_t kTruncating = UINT64_MAX;
-    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation);
+    std::uint64_t gaps = 0, expired_gaps = 0;  // as in FileInfo
+    std::size_t unused_fields() const { return gaps == 0 ? 2 : 0; }
+    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation, gaps, expired_gaps);
   };
   InodeId inode;
   std::uint32_t first = 0;
@@ -243,7 +247,7 @@ struct LocateForWrite {
 // Asks for the chunk to append to, with an active version: the file's last one, or a new one if that is sealed. All
 // chunks before it are sealed, and their append records are imported before it takes any append.
 //
-// A client that copies a log with its offsets uses `first` to reach a later chunk. A file without chunks then begins at
+// A client that copies a log with its addresses uses `first` to reach a later chunk. A file without chunks then begins at
 // that chunk, as if the earlier ones had expired. Any other file advances by one chunk per request, until its last
 // chunk is `first`: the master seals the last chunk, even if it is empty.
 //
@@ -272,8 +276,9 @@ struct LocateForAppend {
   AppendKind append_kind =
       AppendKind::unknown;  // unknown is for copies of logs: it is never refused, and fixes nothing
   FirstBytes first_bytes = FirstBytes::unexamined;
-  std::size_t unused_fields() const { return append_kind == AppendKind::unknown ? 2 : 0; }
-  GFS_FIELDS(inode, failed, unreachable, first, holder, append_kind, first_bytes);
+  std::uint64_t gaps = 0;  // before chunk `first` in the original. A file that begins there gets the same offsets
+  std::size_t unused_fields() const { return gaps != 0 ? 0 : append_kind == AppendKind::unknown ? 3 : 1; }
+  GFS_FIELDS(inode, failed, unreachable, first, holder, append_kind, first_bytes, gaps);
 };
 
 // Sets the size of a file. A file that grows reads as zeros there, and gets no chunk. Ordered with the writes.
@@ -285,7 +290,9 @@ struct Truncate {
   using Reply = FileInfo;
   std::string path;
   std::uint64_t size = 0;
-  GFS_FIELDS(path, size);
+  bool gapless = false;  // `size` is an offset
+  std::size_t unused_fields() const { return gapless ? 0 : 1; }
+  GFS_FIELDS(path, size, gapless);
 };
 
 // Ends a client session: the sender will repeat none of its requests, and the master drops their records.

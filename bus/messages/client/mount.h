@@ -121,9 +121,9 @@ struct MountLook {
     std::string path;                       // kPath; empty: it has none
     std::string target;                     // kTarget: of a symbolic link
     std::vector<ExtendedAttribute> xattrs;  // kXattrs, by name
-    // kGaps. These offsets count the gaps, as all offsets outside a mount do.
+    // kGaps, as in ListGaps. With `more_gaps`, that request has the rest of them.
     std::vector<std::uint64_t> gaps;  // the end of each sealed chunk that is not full, in order
-    std::uint64_t begin = 0;          // the first byte that is kept
+    std::uint64_t begin = 0;          // the address of the first byte that is kept
     std::uint64_t expired_gaps = 0;   // the total size of the gaps before `begin`
     std::vector<ChunkLayout> layout;  // kLayout: the first chunks, never older than `record`; may be empty
     Space space;                      // kSpace: for new files in this directory
@@ -132,8 +132,10 @@ struct MountLook {
     WriteState writes = {};           // kWriteState
     bool takes_punches = false;       // always set with kGaps, for other clients: WriteChunk::punch is accepted
     SubtreeLease lease = {};
+    bool more_gaps = false;
+    std::size_t unused_fields() const { return more_gaps ? 0 : 1; }
     GFS_FIELDS(stamp, record, moved, path, target, xattrs, gaps, begin, expired_gaps, layout, space, wall_ms, writable,
-               writes, takes_punches, lease);
+               writes, takes_punches, lease, more_gaps);
   };
   InodeId inode;
   std::string name;
@@ -228,7 +230,7 @@ struct MountStep {
     // entry, to; flags kNoReplace or kExchange. Also inode and kTemporary, for the file that it replaces.
     rename = 4,
     // inode, attributes, atime_ns. With kWritten the file has been written to from `offset` on, and grows to `size` if
-    // it is smaller. Both count the gaps. An offset of SetSize::kNowhere only extends the file, within its quotas.
+    // it is smaller. Both are addresses. An offset of SetSize::kNowhere only extends the file, within its quotas.
     set = 5,
     // Replaces the content of `inode` by `size` bytes at `offset` of `pack`; also attributes and atime_ns.
     //   conflict: the file's pack, offset and size are no longer base_pack, base_offset and base_size

@@ -6,6 +6,7 @@
 #include "base/encoding/crc32c.h"
 #include "client_cli/client/append/append_flight.h"
 #include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/io/file_map.h"
 
 namespace gfs::client {
 
@@ -53,10 +54,10 @@ Task<Appended> FileAppender::append_as(std::uint64_t sequence, Bytes record) {
   co_return co_await std::move(done);
 }
 
-Result<Future<Appended>> FileAppender::append_at(std::uint64_t offset, Bytes record) {
+Result<Future<Appended>> FileAppender::append_at(std::uint64_t address, Bytes record) {
   if (Result<> valid = check(record); !valid) return fail(std::move(valid));
   Result<Future<Appended>> done = enqueue(next_sequence_++, std::move(record), true);
-  if (done) offsets_.push_back(offset);
+  if (done) offsets_.push_back(address);
   return done;
 }
 
@@ -149,7 +150,18 @@ Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
     Result<> stored = co_await check_still_stored(flight, landed->reply).outcome();
     if (!stored) landed = fail(std::move(stored));
   }
+  if (landed && landed->reply.index != landed->index && landed->gaps > 0) {
+    Result<std::uint64_t> gaps = co_await gaps_before(flight, landed->reply.index).outcome();
+    if (gaps) landed->gaps = *gaps;
+    if (!gaps) landed = fail(after_effects(std::move(gaps).error(), "the record was appended"));
+  }
   land(*flight, std::move(landed));
+}
+
+Task<std::uint64_t> FileAppender::gaps_before(std::shared_ptr<Flight> flight, std::uint32_t index) {
+  if (const auto known = flight->gaps.find(index); known != flight->gaps.end()) co_return known->second;
+  const FileMap map = co_await load_map(&context_, info_.inode, info_.path);
+  co_return map.gaps_before(index * context_.master.chunk_size());
 }
 
 Task<> FileAppender::check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply) {
@@ -185,8 +197,12 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
     landed_at_ = context_.executor.now();
     const std::uint32_t index = result->reply.index;
     if (flight.attempts.tries() == 0) usual_ += (context_.executor.now() - flight.started - usual_) / 8;
-    Appended appended{index == result->index ? result->handle : ChunkHandle{},
-                      index * context_.master.chunk_size() + result->reply.offset, 0, flight.id, result->reply.repeat};
+    const std::uint64_t address = index * context_.master.chunk_size() + result->reply.offset;
+    Appended appended{.handle = index == result->index ? result->handle : ChunkHandle{},
+                      .offset = address - result->gaps,
+                      .request = flight.id,
+                      .repeat = result->reply.repeat,
+                      .address = address};
     const std::uint32_t other_size = result->reply.other_size;
     if (index == result->index && other_size == 0) {
       Acknowledged by = Acknowledged::by(flight.at->layout);
@@ -201,6 +217,7 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
       appended.length = other_size != 0 ? other_size : batch.sizes[i];
       batch.promises[i].set(appended);
       appended.offset += batch.sizes[i];
+      appended.address += batch.sizes[i];
       ++appended.request.sequence;
     }
   } else {

@@ -54,9 +54,9 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
   Task<Appended> append(Bytes record);
   Task<Appended> append_as(std::uint64_t sequence, Bytes record);
-  // Appends the record only if it gets this offset in the file; else conflict. Every record of this appender must be
+  // Appends the record only if it gets this address in the file; else conflict. Every record of this appender must be
   // appended in this way.
-  Result<Future<Appended>> append_at(std::uint64_t offset, Bytes record);
+  Result<Future<Appended>> append_at(std::uint64_t address, Bytes record);
   Task<std::int64_t> now_ms();
   // Changes AppendOptions::repeats_to and asked_ms for the records that have not been sent yet.
   void expect_repeats(std::uint64_t to, std::int64_t asked_ms) {
@@ -83,6 +83,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
     bus::AppendChunk::Reply reply;
     ChunkHandle handle;  // of the chunk asked
     std::uint32_t index = 0;
+    std::uint64_t gaps = 0;  // before the chunk that has the batch
   };
 
   Result<> check(const Bytes& record) const;
@@ -94,6 +95,8 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
   Task<> fly(std::shared_ptr<Flight> flight);
   Task<Landed> tries(std::shared_ptr<Flight> flight);
+  // Landed::gaps. A repeat may be in an earlier chunk than the one that has replied.
+  Task<std::uint64_t> gaps_before(std::shared_ptr<Flight> flight, std::uint32_t index);
   // Fails with record_expired if the batch is no longer where an earlier run has appended it.
   Task<> check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply);
   // One try at the primary. Ends early if the chunk gets a newer version meanwhile.

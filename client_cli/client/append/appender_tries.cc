@@ -75,8 +75,9 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
       const Instant now = context_.executor.now();
       const Duration round_trip = context_.endpoint.bus().distance(primary->control);
       flight->leg->arrived({now - flight->sent, round_trip, reply->load, batch.sizes.size() == 1}, now);
-      co_return Landed{*reply, flight->at->layout.handle, flight->at->layout.index};
+      co_return Landed{*reply, flight->at->layout.handle, flight->at->layout.index, flight->at->layout.gaps};
     }
+    flight->gaps[flight->at->layout.index] = flight->at->layout.gaps;
     const Code code = reply.error().code;
     flight->batch.deadline = context_.extended(batch.deadline, asked, bus::AppendChunk::kind);
     const bool late = code == Code::missing_data &&

@@ -31,6 +31,7 @@ struct ChunkAt {
   InodeId inode;
   std::uint32_t index = 0;
   std::string path;
+  std::optional<std::uint64_t> gaps = {};  // a write fails with conflict unless the chunk's layout has these
 
   std::string text() const { return fmt::format("chunk {} of {}", index, path); }
 };

@@ -213,6 +213,11 @@ Task<bus::Member> ChunkWriter::next_primary(Operation& operation) {
       co_await fail(operation.attempts.give_up(located.error()));
     }
     operation.deadline = context_.extended(operation.deadline, asked, bus::LocateForWrite::kind);
+    if (operation.at.gaps.value_or(located->gaps) != located->gaps) {
+      const Error moved{
+          Code::conflict, fmt::format("{} was appended to or truncated meanwhile", operation.at.path), {}};
+      co_await fail(operation.attempts.give_up(moved));
+    }
     if (version_of(*located) > version_of(operation.layout)) operation.in_a_row.forward();
     operation.layout = std::move(*located);
     operation.failed = {};

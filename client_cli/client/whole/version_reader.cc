@@ -43,39 +43,28 @@ Task<> VersionReader::open_now(bus::MountLook ask, Use use) {
   if (use == Use::content) ask.wants |= bus::MountLook::kHold | bus::MountLook::kGaps;
   found_ = co_await look(std::move(ask));
   if (use != Use::content) co_return;
-  map_ = FileMap(filesystem_.chunk_size(), found_.gaps, found_.begin, found_.expired_gaps);
+  co_await complete_gaps(&parts.context, &found_);
   parts.context.layouts.drop_file(found_.record.inode);
-  FileInfo info{.path = path_, .size = map_.stored_size(found_.record.size), .inode = found_.record.inode};
-  file_ =
-      std::make_shared<OpenFile>(parts.context, parts.reader, parts.writer, std::move(info), OpenFile::For::reading);
+  FileInfo info{.path = path_, .size = found_.record.size, .inode = found_.record.inode};
+  file_ = std::make_shared<OpenFile>(parts.context, parts.reader, parts.writer, std::move(info), OpenFile::For::reading,
+                                     ChunkReader::End(), map_of(filesystem_.chunk_size(), found_));
   if (found_.writes.known) holding_.spawn(renew_hold());
 }
 
 Task<std::uint64_t> VersionReader::include_unsynced() {
   std::shared_ptr<File> file = co_await filesystem_.open(path_, Filesystem::Open::read);
-  const std::uint64_t size = map_.shown_size(file->size());
+  const std::uint64_t size = file->size();
   if (size <= found_.record.size) co_return found_.record.size;
-  // A further chunk may follow a gap that the map lacks.
-  if (file->info().inode != found_.record.inode || file->size() > found_.record.chunks * filesystem_.chunk_size())
+  if (file->info().inode != found_.record.inode)
     co_await fail(Code::conflict, "{} changed while it was being read", path_);
   file_ = std::move(file);
   co_return size;
 }
 
 Task<Bytes> VersionReader::read(std::uint64_t offset, std::uint64_t size) {
-  std::string joined;
-  while (joined.size() < size) {
-    const FileMap::Run run = map_.locate(offset + joined.size());
-    const bool has_expired = run.offset < map_.begin();
-    const std::uint64_t part =
-        std::min(size - joined.size(), has_expired ? std::min(map_.begin() - run.offset, kFragmentMax) : run.size);
-    Bytes bytes = has_expired ? zeros(part) : Bytes();
-    if (!has_expired) bytes = co_await file_->read(run.offset, part);
-    if (bytes.size() != part) co_await fail(Code::conflict, "{} was truncated while it was being read", path_);
-    if (part == size) co_return bytes;
-    joined += bytes.view();
-  }
-  co_return Bytes::of(std::move(joined));
+  Bytes bytes = co_await file_->read(offset, size);
+  if (bytes.size() != size) co_await fail(Code::conflict, "{} was truncated while it was being read", path_);
+  co_return bytes;
 }
 
 Task<> VersionReader::confirm() {
@@ -88,7 +77,7 @@ Task<> VersionReader::confirm() {
 
 Task<> VersionReader::read_all(Sink sink) {
   constexpr std::uint64_t kReadAtOnce = 4 << 20;
-  for (std::uint64_t at = map_.shown_size(map_.begin()); at < found_.record.size; at += kReadAtOnce)
+  for (std::uint64_t at = begin(); at < found_.record.size; at += kReadAtOnce)
     co_await sink(co_await read(at, std::min(kReadAtOnce, found_.record.size - at)));
   co_await confirm();
 }

@@ -1,4 +1,4 @@
-// VersionReader: reads one whole version of a file, without gaps, or fails (docs/design/versions.md).
+// VersionReader: reads one whole version of a file, or fails (docs/design/versions.md).
 //
 //   VersionReader reader(filesystem, path);
 //   co_await reader.open({.path = path});
@@ -34,14 +34,16 @@ class VersionReader {
   Task<> open_now(bus::MountLook ask, Use use = Use::content);
   // With `writes.being_written`, it is only a part of a version.
   const bus::MountLook::Reply& found() const { return found_; }
+  // With Use::content: the offset of the first byte that retention has kept.
+  std::uint64_t begin() const { return found_.begin - found_.expired_gaps; }
 
   // For a log: lets read() include the appends that the master has not heard of yet. Returns the size with them.
   Task<std::uint64_t> include_unsynced();
-  // Returns exactly this range. Expired bytes are zeros.
+  // Returns exactly this range. not_kept: some of it has expired.
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
   // Ends the read. conflict: the file has changed, other than by growing, or is gone.
   Task<> confirm();
-  // Reads everything, and confirms it.
+  // Reads everything from begin() on, and confirms it.
   Task<> read_all(Sink sink);
 
  private:
@@ -52,7 +54,6 @@ class VersionReader {
   const std::string path_;
   std::uint64_t id_ = 0;
   bus::MountLook::Reply found_;
-  FileMap map_;
   std::shared_ptr<File> file_;
   TaskGroup holding_;
 };
