@@ -31,6 +31,7 @@ gfs_e2e(snapshot_verbs snapshot Verbs)
 gfs_e2e(snapshot_busy_tree snapshot OneMoment)
 set_property(TEST e2e_snapshot_busy_tree APPEND PROPERTY ENVIRONMENT "GFS_E2E_FILES=2000")  # scripts/campaign: 10,000
 
+gfs_e2e(content content/content)  # scripts/campaign has the long run
 gfs_e2e(congestion congestion)
 gfs_e2e(live_events live_events)
 gfs_e2e(work work)
