@@ -76,6 +76,8 @@ Task<bus::MountLook::Reply> Volume::Parts::look(Node* node, std::uint32_t wants)
 Status Volume::Parts::status_of(const Node& node) const {
   InodeRecord record = node.record;
   Duration valid = nodes.fresh_for(node);
+  record.size = without_hidden(record.size, record);
+  record.holes = without_hidden(record.holes, record);
   if (node.has_counted_holes()) record.holes += node.holes->bytes;
   if (const std::shared_ptr<OpenFiles::Shared> shared = files.find(record.inode)) {
     shared->file.show_in(record);
@@ -277,10 +279,16 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
   }
   if (shared) co_await shared->check_status(thread);
   const Status status = parts.show(*found, thread);
-  if (!parts.kernel.is_growing(node)) co_return status;
+  // The kernel passes this size to the caller, but does not take it if an append overlaps the request.
+  const bool has_appender_and_reader =
+      shared && shared->has_appended && shared->writers > 0 && shared->handles > shared->writers;
+  if (!parts.kernel.is_growing(node) && !(has_appender_and_reader && status.size > found->kernel_floor))
+    co_return status;
   if (shared) co_await parts.sizes.raise(shared.get());  // the kernel discards this reply
   co_await parts.kernel.pages_dropped();                 // so that the kernel can take the size from its next request
-  co_return parts.show(*found, thread);
+  Status latest = parts.show(*found, thread);
+  if (has_appender_and_reader) latest.size = std::min(latest.size, std::max(status.size, found->kernel_floor));
+  co_return latest;
 }
 
 Task<bus::MountLook::Space> Volume::space() {

@@ -18,7 +18,7 @@ constexpr Duration kSplitWait = 500ms;
 
 void AppendStream::add(std::string bytes, std::optional<ThreadId> split_by) {
   if (bytes.empty()) return;
-  end_ = std::max(end_, idle() ? view_.size() : 0) + bytes.size();
+  end_ = std::max(end_, view_.size()) + bytes.size();
   added_ += bytes.size();
   const std::uint64_t record_max = std::min(kRecordBytesMax, services_.connection.chunk_size() / 4);
   // A first part begins a record, so that the writes before it need not wait, and the rest fits.
@@ -94,13 +94,14 @@ Task<> AppendStream::send(Bytes record) {
   };
   const client::Appended landed = co_await connection.persist<client::Appended>(attempt);
   co_await ahead.idle();
-  view_.note_landed(landed.offset);
+  view_.note_landed(landed.address);
   // The record may have sealed a chunk, or moved the file out of its pack.
-  const bool known = view_.record().appends && landed.offset / connection.chunk_size() < view_.record().chunks;
+  const bool known = view_.record().appends && landed.address / connection.chunk_size() < view_.record().chunks;
   Task<> updated = known ? update_view() : view_.refresh();
   co_await std::move(updated);
   mapped_chunks_ = view_.record().chunks;
-  const std::uint64_t end = view_.map().shown_size(landed.offset + record.size()) + bytes() - record.size();
+  // The waiting records follow everything that the file is known to have.
+  const std::uint64_t end = std::max(landed.offset + record.size(), view_.size()) + bytes() - record.size();
   // Another client's records came first, so the size that the kernel has may lie inside this one.
   if (std::exchange(end_, end) != end) services_.kernel.invalidate_attributes(services_.nodes.id_of(view_.inode()));
   view_.note_write();

@@ -30,7 +30,7 @@ class AppendStream {
   void end_write(std::optional<ThreadId> thread = {});
   // Waits until the writes that were added before have landed or failed.
   Task<> drain();
-  // The same, and forces them to disk. `report` must then tell the master the file's size, which counts the gaps. It
+  // The same, and forces them to disk. `report` must then tell the master the address of the file's end. It
   // gets 0 if they were all truncated away.
   using Report = std::function<Task<>(std::uint64_t size)>;
   Task<> sync(Report report);

@@ -37,6 +37,7 @@ Task<> FileView::refresh() {
     bus::MountLook ask{.inode = inode_, .wants = bus::MountLook::kGaps | bus::MountLook::kLayout};
     Result<bus::MountLook::Reply> reply = co_await services_.connection.ask(std::move(ask)).outcome();
     if (!reply) co_await fail(as_stale(std::move(reply).error()));
+    if (reply->more_gaps) co_await client::complete_gaps(&services_.connection.context, &*reply);
     adopt(*reply);
   } while (record().appends && mapped_ != ContentVersion::of(record()));
 }
@@ -47,7 +48,7 @@ void FileView::adopt(const bus::MountLook::Reply& reply) {
   const ContentVersion version = ContentVersion::of(reply.record);
   if (version != ContentVersion::of(record())) return forget_layouts();
   if (mapped_ != version) {
-    map_ = FileMap(services_.connection.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
+    map_ = client::map_of(services_.connection.chunk_size(), reply);
     mapped_ = version;
     forget_layouts();
   }
@@ -134,8 +135,7 @@ Task<Bytes> FileView::read(std::uint64_t offset, std::uint64_t size) {
 
 Task<std::uint64_t> FileView::seek(std::uint64_t offset, bool hole, std::uint64_t end) {
   const auto limit = [&] { return std::min(end, size()); };
-  if (const std::uint64_t retained = map_.shown_size(map_.begin()); offset < retained)
-    co_return hole ? offset : retained;
+  // The expired start of a log is not a hole: cp and tar would put zeros in its place.
   if (record().appends || record().pack.value != 0) co_return hole ? limit() : offset;
   while (offset < limit()) {
     const auto data = co_await find_data(offset);
@@ -154,10 +154,14 @@ Task<std::optional<client::ChunkReader::Extent>> FileView::find_data(std::uint64
 
 Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
   Connection& connection = services_.connection;
-  const FileMap::Run run = map_.locate(offset);
+  const FileMap::Run run = map_.locate(offset + hidden_bytes(record()));
   const std::uint64_t in_chunk = run.offset % connection.chunk_size();
   size = std::min({size, run.size, connection.chunk_size() - in_chunk, client::kFragmentMax});
-  if (run.offset < map_.begin()) co_return client::zeros(size);
+  if (run.offset < map_.begin()) {
+    co_await fail(Code::not_kept,
+                  "retention has deleted the bytes before offset {}; read from there, or from a snapshot",
+                  map_.shown_size(map_.begin()));
+  }
   const client::ChunkAt at{inode_, static_cast<std::uint32_t>(run.offset / connection.chunk_size()),
                            services_.nodes.describe(node_.id)};
   client::LayoutCache& layouts = connection.context.layouts;
@@ -169,7 +173,6 @@ Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
   const auto attempt = [&] { return connection.reader.read_filled(at, in_chunk, size, connection.context.deadline()); };
   auto bytes = co_await connection.persist<client::ReadResult>(attempt).outcome();
   if (bytes) co_return std::move(bytes->bytes);
-  if (bytes.error().code == Code::not_kept) co_return client::zeros(size);
   co_return fail(as_stale(std::move(bytes).error()));
 }
 
