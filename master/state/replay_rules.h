@@ -69,6 +69,7 @@ class ReplayRules {
   bool has_work_records = level_ >= 9;         // dead letters are counted, and alerts have room for subjects
 
   bool has_append_kinds = level_ >= 10;  // a file takes either records or raw appends
+  bool counts_offsets = level_ >= 10;    // usage, events and decisions leave out the gaps of appended files
 };
 
 }  // namespace gfs::master

@@ -7,6 +7,7 @@
 #include "master/state/deletion/areas.h"
 #include "master/state/expiry/expirable.h"
 #include "master/state/expiry/write_order.h"
+#include "master/state/gap_scan.h"
 #include "master/state/namespace/rules.h"
 #include "master/state/namespace/tree_copy.h"
 #include "master/state/namespace/uploads.h"
@@ -196,8 +197,13 @@ std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::ui
       chunk.length = std::min(file->size - begin, state.chunk_size());
     if (dropped_.size() < MasterState::kDroppedMax) dropped_.push_back(std::move(chunk));
   }
+  scan_gaps(inode, first, end);
   if (pack.value != 0) release_pack(pack);
   return gone.places;
+}
+
+void StateUpdate::scan_gaps(InodeId file, std::uint32_t first, std::uint32_t end) {
+  master::scan_gaps(names, chunks, state.chunk_size(), file, first, end);
 }
 
 void StateUpdate::drop_replaced_chunk(InodeId inode, std::uint32_t index) {

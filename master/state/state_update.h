@@ -87,6 +87,8 @@ class StateUpdate : private NamespaceObserver {
   }
   // Drops a file's chunks [first, end), and returns how many there were.
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
+  // As scan_gaps() in gap_scan.h, which drop_chunks() calls by itself.
+  void scan_gaps(InodeId file, std::uint32_t first = 0, std::uint32_t end = UINT32_MAX);
   // Drops a chunk in whose place a restore puts a newer copy.
   void drop_replaced_chunk(InodeId inode, std::uint32_t index);
   // Drops a pack if no file has a part of it, and no backup needs it.

@@ -71,6 +71,8 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
   bus::LocateForRead::Reply reply;
   reply.begin = state_.names().retention().begin(ask.inode);
   reply.size = inode->size;
+  reply.gaps = state_.gaps_before(ask.inode, reply.size);
+  reply.expired_gaps = state_.gaps_before(ask.inode, reply.begin);
   reply.chunks = inode->chunks;
   reply.loss_stamp = state_.loss_stamp(ask.inode);
   reply.truncation = layout_.truncation.last_begun(ask.inode);
@@ -82,7 +84,7 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
     Result<> readable = check_readable(handle, chunk);
     // Nobody can have written to it, and perhaps no server has made it yet.
     if (readable && chunk.configuration.unwritten) continue;
-    bus::ChunkLayout& one = reply.layout.emplace_back(describe(chunk, handle, true));
+    bus::ChunkLayout& one = reply.layout.emplace_back(describe(ask.inode, chunk, handle, true));
     some = some || readable;
     if (part && one.index == 0) one.set_part(part->offset, part->size);
     if (!one.packed && awaits_members(handle, chunk) && !MUTANT("doubt_hides_synced_data"))
@@ -108,7 +110,7 @@ Task<bus::LocatePacked::Reply> LayoutService::locate_packed(bus::LocatePacked as
     const Chunk chunk = *state_.chunks().find(range.pack);
     std::erase_if(range.files, [this](const auto& one) { return layout_.copies.delays_readers(one.info.inode, 0); });
     if (range.files.empty() || !check_readable(range.pack, chunk)) continue;
-    bus::ChunkLayout layout = describe(chunk, range.pack, true);
+    bus::ChunkLayout layout = describe({}, chunk, range.pack, true);
     layout.set_part(range.begin, range.end - range.begin);
     add_ticket(layout, caller, false);
     if (located_) located_(range.pack);
@@ -161,7 +163,7 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
     // A snapshot may have taken the chunk from the file, or a mount may have stored the file in an open pack.
     const bool still_its = chunk && state_.chunks().at(ask.inode, ask.index) == handle && !chunk->shared();
     if (still_its && chunk->configuration.version == permitted && !layout_.activator.must_be_frozen(handle, *chunk)) {
-      bus::ChunkLayout there = describe(*chunk, handle, false);
+      bus::ChunkLayout there = describe(ask.inode, *chunk, handle, false);
       add_ticket(there, caller, true);
       co_return there;
     }
@@ -214,7 +216,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForA
     const MarkAppendOp op{.inode = ask.inode, .kind = ask.append_kind};
     if (fixes_kind) (void)co_await journal_.commit(op);
   }
-  if (ask.first > 0) co_await advance_towards(ask.inode, ask.first);
+  if (ask.first > 0) co_await advance_towards(ask.inode, ask.first, ask.gaps);
   for (int round = 0; round < kEndRoundsMax; ++round) {
     (void)co_await state_.names().file(ask.inode);
     co_await layout_.freezer.wait_until_writable(ask.inode);
@@ -239,7 +241,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForA
     co_await state_.mounts().check_holder(ask.holder);
     co_await layout_.truncation.check_writable(ask.inode);
     bus::LocateForAppend::Reply reply;
-    reply.layout = describe(*chunk, last, false);
+    reply.layout = describe(ask.inode, *chunk, last, false);
     add_ticket(reply.layout, caller, true);
     reply.now_ms = state_.restored().append_time(journal_.now());
     co_return reply;
@@ -270,13 +272,13 @@ Task<> LayoutService::mark_for_appends(InodeId file, bus::AppendKind kind) {
 }
 
 // Skipped chunks are created and sealed while empty. Readers skip such a gap, whereas a hole would read as zeros.
-Task<> LayoutService::advance_towards(InodeId file, std::uint32_t first) {
+Task<> LayoutService::advance_towards(InodeId file, std::uint32_t first, std::uint64_t gaps) {
   if (first >= kChunksMax)
     co_await fail(Code::too_large, "chunk {} of a file: at most {} are possible", first, kChunksMax);
   co_await layout_.freezer.wait_until_writable(file);
   const std::uint32_t end = state_.chunks().end(file);
   if (end == 0) {
-    MarkAppendOp op{file, first};
+    MarkAppendOp op{.inode = file, .first = first, .gaps = gaps};
     (void)co_await journal_.commit(std::move(op));
   } else if (end <= first) {
     (void)co_await allocate(file, end);
@@ -347,16 +349,16 @@ Task<bus::RevokeLease::Reply> LayoutService::revoke_lease(bus::RevokeLease ask, 
 }
 
 Task<bus::FileInfo> LayoutService::truncate(bus::Truncate ask, bus::Caller caller) {
-  if (const Result<InodeId> file = state_.names().find(ask.path)) co_await before_truncation(*file, ask.size);
+  if (const Result<InodeId> file = state_.names().find(ask.path)) co_await before_truncation(*file, ask);
   bus::FileInfo info = co_await layout_.truncation.truncate(std::move(ask), std::move(caller), {});
   co_return co_await after_truncation(std::move(info));
 }
 
 Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::Caller caller) {
   if (ask.inode.value == 0) co_await fail(Code::not_found, "inode 0 does not exist");
-  bus::Truncate cut{{}, ask.size};
+  bus::Truncate cut{{}, ask.size, ask.gapless};
   co_await state_.mounts().check_holder(ask.holder);
-  co_await before_truncation(ask.inode, ask.size);
+  co_await before_truncation(ask.inode, cut);
   const Truncation::Target target{ask.inode, ask.nameless, ask.holder, ask.copy};
   bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), caller, target);
   info.path = path_for_caller(state_.names(), ask.inode, caller);
@@ -367,7 +369,8 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
 }
 
 // Emptying a file changes no chunk, and neither does a truncation that will be refused.
-Task<> LayoutService::before_truncation(InodeId file, std::uint64_t size) {
+Task<> LayoutService::before_truncation(InodeId file, bus::Truncate ask) {
+  const std::uint64_t size = ask.gapless ? state_.end_address(file, ask.size) : ask.size;
   if (size == 0 || size > state_.size_max() || !state_.check_changeable_file(file)) co_return;
   if (!check_growth(state_.names(), file, state_.names().inode(file)->size, size)) co_return;
   const auto last = static_cast<std::uint32_t>((size - 1) / state_.chunk_size());
@@ -399,7 +402,7 @@ Task<bus::Done> LayoutService::make_readable(bus::MakeReadable ask, bus::Caller)
   co_return bus::Done{};
 }
 
-bus::ChunkLayout LayoutService::describe(const Chunk& chunk, ChunkHandle handle, bool for_reading) const {
+bus::ChunkLayout LayoutService::describe(InodeId file, const Chunk& chunk, ChunkHandle handle, bool for_reading) const {
   const Configuration& configuration = chunk.configuration;
   bus::ChunkLayout layout;
   layout.index = chunk.index;
@@ -408,6 +411,7 @@ bus::ChunkLayout LayoutService::describe(const Chunk& chunk, ChunkHandle handle,
   layout.primary = configuration.primary;
   layout.sealed = chunk.sealed;
   layout.length = chunk.sealed_length;
+  layout.gaps = state_.gaps_before(file, chunk.index * state_.chunk_size());
   std::vector<bus::Member> unsound;
   for (ServerId server : configuration.members) {
     ServerTable::Replica replica = servers_.replica(server, handle, configuration.unwritten);

@@ -43,7 +43,7 @@ Truncation::Cutting::Cutting(Truncation& owner, InodeId file) : owner_(owner), f
 }
 
 struct Truncation::Request {
-  bus::Truncate ask;
+  bus::Truncate ask;  // its size is the address for this round
   bus::Caller caller;
   Target target;
   TruncateOp asked;
@@ -57,6 +57,10 @@ struct Truncation::Request {
 
   bool is_by_path() const { return target.inode.value == 0; }
   bool is_repeat(const MasterState& state) const { return state.repeated({caller.request, digest, 0}).has_value(); }
+  // Another truncation or a seal may move the address of an offset.
+  std::uint64_t address_in(const MasterState& state, InodeId file) const {
+    return ask.gapless ? state.end_address(file, asked.size) : asked.size;
+  }
   bool has_left_path(const MasterState& state) {
     if (begun && cutting) chosen = cutting->file();
     return is_by_path() && chosen.value != 0 && state.names().find(ask.path).value_or(InodeId{}) != chosen;
@@ -82,6 +86,10 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
   for (int number = 0; number < kRoundsMax; ++number) {
     Round round{.number = number, .op = request.asked};
     co_await find_file(request, round);
+    round.op.size = request.ask.size = request.address_in(state_, round.file);
+    if (round.op.size > size_max)
+      co_await fail(Code::too_large, "{} bytes: this file has at most {}", request.asked.size,
+                    state_.offset_of(round.file, size_max));
     // The op itself refuses what is impossible, so that the log remembers the answer.
     if (may_cut(request, round.file) && !co_await take_file(&request, &round)) continue;
     if (round.op.inode.value != 0 && !co_await end_chunks(&request, &round)) continue;
@@ -145,6 +153,7 @@ Task<bool> Truncation::take_file(Request* request, Round* round) {
     request->cutting.reset();
     request->cutting = co_await take_turn(file);
     if (state_.names().inode(file) == nullptr || request->is_repeat(state_)) co_return false;
+    if (size != request->address_in(state_, file)) co_return false;
     // From here on, a fence waits for this truncation.
     co_await state_.mounts().check_holder(request->target.holder);
   }
@@ -216,6 +225,7 @@ Task<bool> Truncation::cut_last_chunk(Request* request, Round* round) {
 Task<std::optional<bus::FileInfo>> Truncation::log_size(Request* request, Round* round) {
   TruncateOp& op = round->op;
   const bus::Caller& caller = request->caller;
+  if (op.size != request->address_in(state_, round->file)) co_return std::nullopt;
   if (request->target.nameless || round->has_moved) {
     op.inode = round->file;
   } else if (request->has_left_path(state_) ||

@@ -7,6 +7,7 @@
 #include "master/cluster/keys/path_limit.h"
 #include "master/files/mounts/mount_caller.h"
 #include "master/files/mounts/mount_space.h"
+#include "master/files/services/answers/name_answers.h"
 #include "master/state/mounts/inode_records.h"
 #include "master/state/namespace/path.h"
 #include "master/state/namespace/xattrs.h"
@@ -142,11 +143,16 @@ Result<> LookupService::add_details(bus::MountLook::Reply& reply, std::uint32_t 
     }
   }
   if ((wants & bus::MountLook::kGaps) != 0) {
-    Result<std::vector<std::uint64_t>> gaps = list_gaps(state_, id);
-    if (!gaps) return fail(std::move(gaps));
-    reply.gaps = *std::move(gaps);
-    reply.begin = names.retention().begin(id);
-    reply.expired_gaps = names.retention().expired_gaps(id);
+    bus::ListGaps::Reply page = gaps_of(state_, id, 0);
+    // A third-party client may not know `more_gaps`.
+    if (page.more && caller.peer.is_public) {
+      return fail(Code::too_large, "{} has more than {} gaps; list them with master.list_gaps", names.name_of(id),
+                  page.gaps.size());
+    }
+    reply.gaps = std::move(page.gaps);
+    reply.more_gaps = page.more;
+    reply.begin = page.begin;
+    reply.expired_gaps = page.expired_gaps;
   }
   if ((wants & bus::MountLook::kSpace) != 0) {
     const InodeId directory = reply.record.type == FileType::directory ? id : reply.record.parent;

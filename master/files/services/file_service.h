@@ -35,6 +35,7 @@ class FileService {
   Task<bus::FileInfo> make_directory(bus::MakeDirectory ask, bus::Caller caller);
   Task<bus::FileInfo> stat(bus::Stat ask, bus::Caller caller);
   Task<bus::FileInfo> stat_inode(bus::StatInode ask, bus::Caller caller);
+  Task<bus::ListGaps::Reply> list_gaps(bus::ListGaps ask, bus::Caller caller);
   Task<bus::Exists::Reply> exists(bus::Exists ask, bus::Caller caller);
   Task<bus::List::Reply> list(bus::List ask, bus::Caller caller);
   Task<bus::FileInfo> rename(bus::Rename ask, bus::Caller caller);

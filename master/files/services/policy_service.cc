@@ -74,7 +74,8 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
     reply.effective.quota_files = reply.effective.quota_bytes = Policy::kInherit;
     reply.files = 1;
     reply.begin = names.retention().begin(id);
-    reply.bytes = inode.size - reply.begin;
+    reply.expired_gaps = names.retention().expired_gaps(id);
+    reply.bytes = names.whole(id).bytes;
   } else {
     if (const Policy* own = names.policies().find(id)) reply.own = *own;
     if (const auto source = state_.work().sources().find(id); source != state_.work().sources().end()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/encoding/little_endian.h"
+#include "master/state/gap_scan.h"
 #include "master/state/namespace/consistency.h"
 
 namespace gfs::master {
@@ -380,6 +381,10 @@ Result<MasterState> StateLoader::finish() {
   Result<> owned =
       state_.tables_.chunks.check_loaded([this](InodeId inode) { return state_.check_file(inode).has_value(); });
   if (!owned) return fail(std::move(owned));
+  Namespace& names = state_.tables_.names;
+  for (const InodeId file : names.inodes().appended_files())
+    scan_gaps(names, state_.chunks(), state_.chunk_size(), file);
+  if (state_.rules().counts_offsets) names.stop_counting_gaps();
   for (const auto& [key, schedule] : state_.schedules().all()) {
     const auto exists = [this](InodeId head) { return state_.names().snapshots().find(head) != nullptr; };
     if (!std::ranges::all_of(schedule.snapshots, exists))

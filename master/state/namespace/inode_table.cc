@@ -129,6 +129,18 @@ std::uint64_t InodeTable::capacity() const {
   return slots;
 }
 
+std::vector<InodeId> InodeTable::appended_files() const {
+  std::vector<InodeId> files;
+  const Frozen all = freeze();
+  for (const auto& [number, page] : all.pages_) {
+    for (std::uint64_t i = 0; i < kPage; ++i) {
+      const Inode* inode = page->find(i);
+      if (inode != nullptr && inode->appends) files.push_back({number * kPage + i});
+    }
+  }
+  return files;
+}
+
 InodeTable::Frozen InodeTable::freeze() const {
   Frozen frozen;
   frozen.pages_.reserve(size_ / kPage + 1);

@@ -31,6 +31,7 @@
 #include "master/state/namespace/directory_policies.h"
 #include "master/state/namespace/entry_map.h"
 #include "master/state/namespace/further_names.h"
+#include "master/state/namespace/gaps.h"
 #include "master/state/namespace/inode_table.h"
 #include "master/state/namespace/inode_texts.h"
 #include "master/state/namespace/nameless_files.h"
@@ -152,6 +153,11 @@ class Namespace {
   std::uint64_t files() const { return usage(kRoot).files; }
   std::uint64_t directories() const { return usage(kRoot).directories + 1; }
 
+  // The total size of the gaps before an address of a file, including those of its expired chunks.
+  std::uint64_t gaps_before(InodeId file, std::uint64_t address) const;
+  // How much of the addresses below this one counts as usage, if nothing has expired.
+  std::uint64_t counted_bytes(InodeId file, std::uint64_t address) const;
+
   // The tables are const if the namespace is.
   auto& entries(this auto& self) { return self.entries_; }
   auto& inodes(this auto& self) { return self.inodes_; }
@@ -163,6 +169,7 @@ class Namespace {
   auto& packs(this auto& self) { return self.packs_; }
   auto& policies(this auto& self) { return self.policies_; }
   auto& retention(this auto& self) { return self.retention_; }
+  auto& gaps(this auto& self) { return self.gaps_; }
   auto& snapshots(this auto& self) { return self.snapshots_; }
   auto& pending_copy(this auto& self) { return self.pending_copy_; }
 
@@ -191,6 +198,10 @@ class Namespace {
     return raise_ctime(id);
   }
   void resize(InodeId file, std::uint64_t size);
+  // Updates the usage of a file's directories after a change of whole(file).bytes.
+  void recount(InodeId file, std::uint64_t bytes_before);
+  // From now on gaps do not count as usage (ReplayRules::counts_offsets).
+  void stop_counting_gaps();
   InodeId add(const Place& place, Inode inode, WallMs now);
   // Gives a name to an inode that has none; removes the name.
   void attach(const Place& place, InodeId id, WallMs now);
@@ -228,6 +239,8 @@ class Namespace {
   std::int64_t clock_ns_ = 0;
   // Derived from the rest, like each inode's parent.
   FurtherNames further_names_;
+  Gaps gaps_;
+  bool counts_gaps_ = true;
   std::unordered_map<std::uint64_t, Usage> usage_;  // by directory, without empty ones; for look-ups only
 };
 

@@ -93,6 +93,10 @@ Result<> check_quota(const Namespace& names, InodeId directory, const Usage& mor
 
 Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before, std::uint64_t after) {
   if (names.policies().empty()) return {};
+  const bool grows = after > before;  // perhaps by a byte that has yet to find its place behind a gap
+  before = names.counted_bytes(file, before);
+  after = names.counted_bytes(file, after);
+  if (grows) after = std::max(after, before + 1);
   for (const InodeId name : names.names_of(file)) {
     const InodeId directory = names.nameless_path(name) ? names.directory_of(name) : names.inode(name)->parent;
     if (Result<> room = check_quota(names, directory, {.bytes = after}, {.bytes = before}, {}, {}, name); !room)

@@ -118,6 +118,13 @@ Decision apply_op(StateUpdate& update, const SealChunkOp& op) {
   if (chunk->sealed) return {};
   const std::uint64_t length = std::min(op.length, update.state.chunk_size());
   update.chunks.seal(op.handle, length);
+  update.scan_gaps(chunk->inode, chunk->index, chunk->index + 1);
+  if (chunk->inode.value == 0 || chunk->shared()) {
+    update.chunks.walk_borrowed([&](InodeId file, std::uint32_t index, ChunkHandle handle) {
+      if (handle == op.handle) update.scan_gaps(file, index, index + 1);
+      return true;
+    });
+  }
   if (chunk->inode.value == 0) return {};
   Inode* inode = update.names.change(chunk->inode);
   inode->touch(update.shown);

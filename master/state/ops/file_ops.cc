@@ -93,9 +93,9 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   if (!there) return refusal(std::move(there).error());
   const std::uint64_t begin = update.names.retention().begin(*file);
   if (op.size > 0 && op.size < begin)
-    return refusal(
-        Code::not_kept,
-        fmt::format("{} begins at byte {}: it can be truncated only to that offset or later, or to 0", name, begin));
+    return refusal(Code::not_kept,
+                   fmt::format("{} begins at byte {}: it can be truncated only to that offset or later, or to 0", name,
+                               update.state.shown_begin(*file)));
   if (*file != op.inode)
     return refusal(Code::conflict, fmt::format("{} was replaced by another file meanwhile", op.path));
   update.before_change(op.inode);
@@ -121,6 +121,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   Result<> room = check_growth(update.names, op.inode, inode->size, length);
   if (!room) return refusal(std::move(room).error());
   update.chunks.cut(cut, rest);
+  update.scan_gaps(op.inode, whole, first);
   // Readers may have seen bytes beyond the logged size, above all in a log.
   const bool may_lose_bytes = update.drop_chunks(op.inode, first) > 0 || (inode->appends && last && !last->sealed);
   const bool loses_content = may_lose_bytes && update.rules().revises_unsynced_bytes;
@@ -156,7 +157,7 @@ void report(EventBuilder& events, const TruncateOp& op, const Decision& decision
   bus::Event& event = events.add("file.truncated");
   event.path = op.by_inode() ? events.state().names().path_of(op.inode) : op.path;
   event.inode = op.inode;
-  event.size = decision.info.size;
+  event.size = decision.info.end_address();
 }
 
 Decision apply_op(StateUpdate& update, const NoteCutOp& op) {
@@ -200,6 +201,7 @@ Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
     return {};
   }
   update.names.change(op.inode)->appends = true;
+  update.scan_gaps(op.inode);
   update.drop_description(op.inode);
   const bool empty = update.chunks.end(op.inode) == 0 &&
                      update.names.inode(op.inode)->size == update.names.retention().begin(op.inode);
@@ -207,6 +209,8 @@ Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
   if (empty && op.first < kChunksMax && begin > update.names.retention().begin(op.inode)) {
     update.names.resize(op.inode, begin);
     trim_head(update.names, op.inode, begin);
+    const std::uint64_t known = update.names.retention().expired_gaps(op.inode);
+    if (op.gaps > known && op.gaps <= begin) update.names.retention().add_expired_gaps(op.inode, op.gaps - known);
   }
   return {};
 }

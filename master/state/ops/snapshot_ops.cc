@@ -100,6 +100,7 @@ Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op) {
   }
   (void)update.drop_chunks(op.inode, op.index, op.index + 1);
   update.chunks.add(op.handle, own);
+  update.scan_gaps(op.inode, op.index, op.index + 1);
   Decision decision;
   decision.handle = op.handle;
   return decision;
