@@ -6,7 +6,7 @@ from collections.abc import Callable
 from random import Random
 
 import gfs
-from comparisons import Comparisons, expect_number, refused
+from comparisons import Comparisons, expect_bytes, expect_number, refused
 from harness import wait_for
 from installation import DIRECTORY, SNAPSHOTS, Installation
 from interface import Interface
@@ -42,7 +42,10 @@ class Changes:
         choices = self._choices(file) if file is not None else {
             self._put: 1, self._append_raw: 2, self._append_records: 2}
         change, = self._random.choices(list(choices), list(choices.values()))
-        change(path, file if file is not None else File(only_appended=True))
+        if file is not None and change in (self._append_raw, self._append_records) and self._random.random() < 0.2:
+            self._change_while_open(change, path, file)
+        else:
+            change(path, file if file is not None else File(only_appended=True))
         if self.frozen and self._random.random() < 0.05:
             self._changed.append(self._random.choice(list(self.frozen)))
         return self._changed
@@ -65,6 +68,15 @@ class Changes:
         if file.only_appended and len(file.retained) > 2 * self._chunk:
             choices[self._expire] = 16
         return choices
+
+    def _change_while_open(self, append: Change, path: str, file: File) -> None:
+        """A file that a library has open must notice the growth, also across a new gap."""
+        self.note(f"open {path}")
+        with self._client.open(path, "rb", 0) as reader:
+            expect_bytes(reader.read(), file.retained)
+            append(path, file)
+            expect_bytes(reader.read(), self.files[path].data[file.size:])
+            expect_number("the position of the open file", reader.tell(), self.files[path].size)
 
     def note(self, text: str) -> None:
         self.log.append(f"{self.step}: {text}")
@@ -216,6 +228,8 @@ class Changes:
         self.note(f"create {name}")
         self._create_snapshot(DIRECTORY, name)
         self.frozen = {one.replace(DIRECTORY, f"{SNAPSHOTS}/{name}"): file for one, file in self.files.items()}
+        usage, = self._shell.run(f"du {SNAPSHOTS}/{name}")
+        expect_number("the usage", usage["size"], sum(len(file.retained) for file in self.frozen.values()))
         self._changed.append(path.replace(DIRECTORY, f"{SNAPSHOTS}/{name}"))
 
     def _create_snapshot(self, source: str, target: str) -> None:

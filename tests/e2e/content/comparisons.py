@@ -12,6 +12,7 @@ from interface import Interface, Refused
 from model import File, Record, difference, framed
 
 Check = Callable[[Interface, str, File], None]
+JOB_SECONDS = 30
 
 
 @contextlib.contextmanager
@@ -76,6 +77,9 @@ class Comparisons:
                 self.seen["comparisons"] += 1
         with noting(f"the splits of {path}"):
             self._splits(path, file)
+        if file.records and path.startswith(DIRECTORY) and self._random.random() < 0.05:
+            with noting(f"the jobs of {path}"):
+                self._jobs(path, file)
         if min(self.seen["gaps"], self.seen["holes"]) < 10 or self._random.random() < 0.1:
             self._note_layout(path, file)
         self.seen["retention"] += file.begin > 0
@@ -151,6 +155,12 @@ class Comparisons:
             expect_bytes(b"".join(data for _, data in found), file.data[split.offset:end])
             for offset, data in found:
                 expect_bytes(data, file.data[offset:offset + len(data)])
+
+    def _jobs(self, path: str, file: File) -> None:
+        with self._client.consume(path, "model") as stream:
+            jobs = [stream.next(JOB_SECONDS) for _ in file.records]
+        self._client.remove_group(path, "model")
+        expect_records(sorted((job.offset, job.data) for job in jobs if job), list(file.records))
 
     def _note_layout(self, path: str, file: File) -> None:
         """Counts a sample of the cases that the run has covered. Nothing else looks at chunks."""

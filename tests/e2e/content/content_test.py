@@ -39,7 +39,7 @@ def run(installation, options, changes, comparisons):
             changes.note(outages.switch())
         if changes.step % 1000 == 0:
             print(f"{time.strftime('%T')} {changes.step} steps")
-    print(f"{changes.step} steps with the seed {options.seed} and {outages.count} outages. Seen: {dict(comparisons.seen)}")
+    print(f"{changes.step} steps, seed {options.seed}, {outages.count} outages. Seen: {dict(comparisons.seen)}")
     missing = [name for name in REQUIRED if not comparisons.seen[name]]
     assert not missing, f"the run was too short for {' and '.join(missing)}"
 
