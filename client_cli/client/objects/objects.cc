@@ -41,7 +41,8 @@ Task<Object> Objects::look(std::string path, Use use) {
   const bus::MountLook::Reply& reply = reader->found();
   object.kind = object_kind(reply.record);
   object.version = {reply.record.inode, reply.record.ctime_ns};
-  object.size = object.kind == Object::Kind::file ? reply.record.size : 0;
+  object.begin = std::min(reply.record.begin, reply.record.size);
+  object.size = object.kind == Object::Kind::file ? reply.record.size - object.begin : 0;
   object.mtime_ms = reply.record.attributes.mtime_ms;
   object.appends = reply.record.appends;
   object.writable = reply.writable;

@@ -108,7 +108,7 @@ Task<HttpResponse> respond_with_unsynced(Call& call) {
   Object object =
       co_await call.require_object(call.target.bucket, call.target.key, client::VersionReader::Use::content);
   if (object.appends) {
-    object.size = co_await object.content->include_unsynced();
+    object.size = co_await object.content->include_unsynced() - object.begin;
     object.description.clear();  // so that the ETag depends on the size
   }
   co_return co_await respond_with(call, std::move(object));

@@ -173,7 +173,7 @@ Task<Object> find_copy_source(Call& call) {
   if (evaluate(call.http.headers, etag_of(source), source.mtime_ms, "x-amz-copy-source-") != Precondition::holds)
     co_await reject(kPreconditionFailed, "a condition on the source does not hold");
   // The caller may delete or replace the source next.
-  if (source.appends) source.size = co_await source.content->include_unsynced();
+  if (source.appends) source.size = co_await source.content->include_unsynced() - source.begin;
   co_return source;
 }
 

@@ -62,7 +62,7 @@ Task<HttpResponse> read_piece(Call& call) {
   const Object file = co_await call.require_object({}, call.target.key, client::VersionReader::Use::content);
   const bus::MountLook::Reply& found = file.content->found();
   const std::uint64_t size = file.appends ? co_await file.content->include_unsynced() : file.size;
-  const std::uint64_t begin = std::min(found.begin - found.expired_gaps, size);
+  const std::uint64_t begin = file.begin;
   const std::uint64_t wanted = co_await call.number("offset", size - std::min(size, Buffers::kSmallPiece));
   const std::uint64_t offset = std::clamp(wanted, begin, size);
   const Bytes piece = co_await file.content->read(offset, std::min(size - offset, Buffers::kSmallPiece));
