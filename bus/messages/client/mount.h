@@ -39,12 +39,14 @@ struct InodeRecord {
   // As in WriteState, if a mount with a SubtreeLease may open the file for reading without a request. Otherwise -1.
   std::int64_t revision = -1;
   AppendKind append_kind = AppendKind::unknown;
+  std::uint64_t begin = 0;  // the offset of the first byte that retention has kept
   std::size_t unused_fields() const {
-    if (append_kind != AppendKind::unknown) return 0;
-    return revision >= 0 ? 1 : watched ? 2 : takes_claims ? 3 : 4;
+    if (begin > 0) return 0;
+    if (append_kind != AppendKind::unknown) return 1;
+    return revision >= 0 ? 2 : watched ? 3 : takes_claims ? 4 : 5;
   }
   GFS_FIELDS(inode, parent, type, special, attributes, ctime_ns, atime_ns, size, links, device, replicas, chunks, pack,
-             offset, appends, xattrs, read_only, holes, room, takes_claims, watched, revision, append_kind);
+             offset, appends, xattrs, read_only, holes, room, takes_claims, watched, revision, append_kind, begin);
 };
 
 // The leader's promise that no client except the mount has changed these directories, or anything below them, after the

@@ -76,6 +76,7 @@ bus::InodeRecord record_of(const MasterState& state, InodeId id) {
   record.links = inode.type == FileType::directory ? count_directory_links(names, id)
                                                    : static_cast<std::uint32_t>(count_live_names(names, id));
   if (inode.special != Special::none) record.device = static_cast<std::uint32_t>(inode.size);
+  record.begin = info.begin;
   record.replicas = inode.replicas;
   record.chunks = inode.chunks;
   if (const std::optional<ChunkPart> part = packed_content(state, id)) {
