@@ -370,6 +370,8 @@ void each_example_message(Visit&& visit) {
         CopyChunk{.source = handle, .version = version, .handle = ChunkHandle{0x1235}, .parts = {{100, 20}}});
   visit("server.read_positions", ReadPositions{{handle}});
   visit("server.read_positions.reply", ReadPositions::Reply{{{version, Serial{9}, 5000}}});
+  visit("server.measure_chunks", MeasureChunks{{handle}});
+  visit("server.measure_chunks.reply", MeasureChunks::Reply{{{version, 70000, 4464}}});
   visit("server.mark_journals", MarkJournals{{{InodeId{7}, 1, 905, 1700}}});
   visit("server.mark_journals.reply", MarkJournals::Reply{{{InodeId{7}, 1, 905, 1700}}});
   visit("server.read_origins", ReadOrigins{{handle}});

@@ -215,7 +215,8 @@ struct LocateForRead {
     static constexpr std::uint64_t kTruncating = UINT64_MAX;
     std::uint64_t gaps = 0, expired_gaps = 0;  // as in FileInfo
     std::size_t unused_fields() const { return gaps == 0 ? 2 : 0; }
-    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation, gaps, expired_gaps);
+    std::uint32_t next = 0;  // the index of the first chunk after these, or `chunks` if there is none
+    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation, gaps, expired_gaps, next);
   };
   InodeId inode;
   std::uint32_t first = 0;
@@ -241,7 +242,8 @@ struct LocateForWrite {
   // Without this, the file loses its description (object.h) before the reply. It is set for a sync, and for a write to an
   // unfinished file, because a delayed request may arrive after the file is complete.
   bool keeps_description = false;
-  GFS_FIELDS(inode, index, failed, unreachable, holder, keeps_description);
+  bool frees = false;  // for a punch, which a full quota does not refuse
+  GFS_FIELDS(inode, index, failed, unreachable, holder, keeps_description, frees);
 };
 
 // Asks for the chunk to append to, with an active version: the file's last one, or a new one if that is sealed. All
