@@ -120,7 +120,8 @@ Task<std::uint64_t> SplitReader::find_record_start() {
 
 // The reader of the next chunk is deceived if a copy was appended to, and has an inner frame exactly at the border.
 Result<> SplitReader::check_border_in(const Record& record) const {
-  const std::uint64_t before = filesystem_.chunk_size() - map_.locate(record.offset).offset % filesystem_.chunk_size();
+  const FileMap::Run run = map_.locate(record.offset);
+  const std::uint64_t before = std::min(run.size, filesystem_.chunk_size() - run.offset % filesystem_.chunk_size());
   const bool spans_chunks = before >= kRecordHeader && record.offset + before < record.after;
   if (!split_.file.appends || !spans_chunks || !starts_with_header(record.bytes.view().substr(before - kRecordHeader)))
     return {};

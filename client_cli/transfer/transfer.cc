@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client_cli/client/io/lost_data.h"
+#include "client_cli/client/io/open_file.h"
 #include "client_cli/client/whole/version_watch.h"
 #include "client_cli/transfer/local/local_attributes.h"
 
@@ -32,11 +33,16 @@ Task<Moved> copy_pieces(std::function<Task<Piece>()> next, Target& target, NewFi
 struct SalvageReader {
   Task<Piece> next() {
     while (at < file.size()) {
+      const client::FileMap::Run run = static_cast<const client::OpenFile&>(file).map().locate(at);
+      if (run.offset >= damaged_end) by_block = false;
       const std::uint64_t unit = by_block ? Content::kBlock : kPiece,
-                          size = std::min(unit - at % unit, file.size() - at);
-      Result<Bytes> bytes = co_await file.read_gapless(at, size).outcome();
+                          size = std::min({unit - run.offset % unit, run.size, file.size() - at});
+      Result<Bytes> bytes = co_await file.read_exactly(at, size).outcome();
       if (!bytes && bytes.error().code == Code::corrupt) {
-        if (!std::exchange(by_block, true)) continue;
+        if (!std::exchange(by_block, true)) {
+          damaged_end = run.offset + size;
+          continue;
+        }
         if (lost.empty() || lost.back().offset + lost.back().size != moved) lost.push_back({moved, 0});
         lost.back().size += size;
         bytes = client::zeros(size);
@@ -44,7 +50,6 @@ struct SalvageReader {
       const Piece piece{0, co_await std::move(bytes)};
       moved += piece.size();
       at += size;
-      if (at % kPiece == 0) by_block = false;
       if (piece.size() > 0) co_return piece;
     }
     co_return Piece{};
@@ -52,7 +57,8 @@ struct SalvageReader {
 
   client::File& file;
   std::uint64_t at = file.info().begin, moved = 0;
-  bool by_block = false;  // this piece has a damaged block
+  bool by_block = false;          // this piece has a damaged block
+  std::uint64_t damaged_end = 0;  // the address of its end
   std::vector<Lost> lost = {};
 };
 

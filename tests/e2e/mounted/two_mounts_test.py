@@ -29,6 +29,13 @@ while pages[:] == b"new":  # until the kernel has dropped the page
     with contextlib.suppress(OSError), open(sys.argv[1]) as other:
         other.read()
 """
+APPEND_LINES = """
+import os, sys, time
+log = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+print(flush=True)
+while os.write(log, b"x" * 999 + b"\\n"):
+    time.sleep(0.005)
+"""
 SYNC_MAPPED_PAGES = """
 import mmap, os, sys
 pages = mmap.mmap(os.open(sys.argv[1], os.O_RDWR), 8 << 20, offset=32 << 20)
@@ -193,6 +200,19 @@ class TwoMounts(ClusterTest):
                 file.seek(0, os.SEEK_END)
                 file.write(b"end")
                 self.assertEqual(os.pread(file.fileno(), 1000, 0), bytes(100) + b"end")
+
+    def test_a_shared_log_can_be_read_up_to_its_size(self):
+        for top in self.tops:
+            appender = subprocess.Popen([sys.executable, "-c", APPEND_LINES, f"{top}/shared"], stdout=subprocess.PIPE)
+            self.addCleanup(appender.communicate)
+            self.addCleanup(appender.kill)
+            appender.stdout.readline()
+        end = time.monotonic() + 3
+        while time.monotonic() < end:
+            with open(f"{self.tops[0]}/shared", "rb", 0) as log:
+                size = os.fstat(log.fileno()).st_size
+                start = max(0, size - 20_000)
+                self.assertEqual(len(os.pread(log.fileno(), size - start, start)), size - start)
 
     def test_a_lock_file_protects_a_reader(self):
         (writer, _), locks = self.open_on_both("data"), self.open_on_both("lock")
