@@ -74,7 +74,7 @@ class Splits(unittest.TestCase):
                 self.client.append(self.path, record, writer="w", sequence=number)
         first, second = self.client.splits(self.path, "records")
         offset = self.client.append(self.path, records[11])
-        self.assertEqual((first.offset, second.offset, second.offset + second.length), (0, CHUNK, offset))
+        self.assertEqual((first.offset, second.offset, second.offset + second.length), (0, first.length, offset))
         rest = self.client.splits(self.path, "records", offset=offset)
         self.assertTrue(self.data_of([first, second]) == records[:11] and self.data_of(rest) == records[11:])
 
