@@ -19,11 +19,12 @@ using bus::FileInfo;
 // Where an appended record is.
 struct Appended {
   ChunkHandle handle;        // the chunk that holds it; 0 if a later chunk replied to a retry
-  std::uint64_t offset = 0;  // in the file. If a retry finds that the record has expired: some offset before `begin`
+  std::uint64_t offset = 0;  // in the file
   std::uint64_t length = 0;
   RequestId request;
   bool repeat = false;        // an earlier attempt had already appended it
   std::uint64_t address = 0;  // internal: `offset` plus the gaps before it (bus/files/file_map.h)
+  bool expired = false;  // retention has deleted this repeat, so `offset` is only some offset before the file's begin
 };
 
 struct AppendOptions {

@@ -55,7 +55,7 @@ class EmbeddedAppend : public testing::Test {
   }
   static Task<std::vector<std::string>> read(Filesystem& fs) {
     std::shared_ptr<File> file = co_await fs.open("/log", Filesystem::Open::read);
-    RecordReader reader(std::move(file), fs.chunk_size());
+    RecordReader reader(std::move(file));
     std::vector<std::string> records;
     while (true) {
       std::optional<Record> record = co_await reader.next();

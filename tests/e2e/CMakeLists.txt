@@ -66,6 +66,7 @@ gfs_e2e(files_copies files/copies)
 gfs_e2e(files_locked_snapshots files/locked_snapshots MisusedKey)
 gfs_e2e(files_locked_snapshots_commands files/locked_snapshots Commands)
 gfs_e2e(files_lost_chunks files/lost_chunks)
+gfs_e2e(files_offsets files/offsets)
 gfs_e2e(files_packs files/packs)
 gfs_e2e(files_races files/races)
 

@@ -4,6 +4,7 @@
 
 #include "base/after_effects.h"
 #include "base/encoding/crc32c.h"
+#include "base/mutant.h"
 #include "client_cli/client/append/append_flight.h"
 #include "client_cli/client/cluster/fragments.h"
 #include "client_cli/client/io/file_map.h"
@@ -151,17 +152,22 @@ Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
     if (!stored) landed = fail(std::move(stored));
   }
   if (landed && landed->reply.index != landed->index && landed->gaps > 0) {
-    Result<std::uint64_t> gaps = co_await gaps_before(flight, landed->reply.index).outcome();
-    if (gaps) landed->gaps = *gaps;
-    if (!gaps) landed = fail(after_effects(std::move(gaps).error(), "the record was appended"));
+    landed = co_await in_earlier_chunk(flight, *landed).outcome();
+    if (!landed) landed = fail(after_effects(std::move(landed).error(), "the record was appended"));
   }
   land(*flight, std::move(landed));
 }
 
-Task<std::uint64_t> FileAppender::gaps_before(std::shared_ptr<Flight> flight, std::uint32_t index) {
-  if (const auto known = flight->gaps.find(index); known != flight->gaps.end()) co_return known->second;
+Task<FileAppender::Landed> FileAppender::in_earlier_chunk(std::shared_ptr<Flight> flight, Landed landed) {
+  if (const auto known = flight->gaps.find(landed.reply.index); known != flight->gaps.end()) {
+    landed.gaps = known->second;
+    co_return landed;
+  }
   const FileMap map = co_await load_map(&context_, info_.inode, info_.path);
-  co_return map.gaps_before(index * context_.master.chunk_size());
+  const std::uint64_t chunk = landed.reply.index * context_.master.chunk_size();
+  landed.gaps = map.gaps_before(chunk);
+  landed.expired = chunk < map.begin();
+  co_return landed;
 }
 
 Task<> FileAppender::check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply) {
@@ -199,10 +205,11 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
     if (flight.attempts.tries() == 0) usual_ += (context_.executor.now() - flight.started - usual_) / 8;
     const std::uint64_t address = index * context_.master.chunk_size() + result->reply.offset;
     Appended appended{.handle = index == result->index ? result->handle : ChunkHandle{},
-                      .offset = address - result->gaps,
+                      .offset = MUTANT("append_returns_address") ? address : address - result->gaps,
                       .request = flight.id,
                       .repeat = result->reply.repeat,
-                      .address = address};
+                      .address = address,
+                      .expired = result->expired};
     const std::uint32_t other_size = result->reply.other_size;
     if (index == result->index && other_size == 0) {
       Acknowledged by = Acknowledged::by(flight.at->layout);

@@ -84,6 +84,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
     ChunkHandle handle;  // of the chunk asked
     std::uint32_t index = 0;
     std::uint64_t gaps = 0;  // before the chunk that has the batch
+    bool expired = false;    // as in Appended
   };
 
   Result<> check(const Bytes& record) const;
@@ -95,8 +96,8 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
   Task<> fly(std::shared_ptr<Flight> flight);
   Task<Landed> tries(std::shared_ptr<Flight> flight);
-  // Landed::gaps. A repeat may be in an earlier chunk than the one that has replied.
-  Task<std::uint64_t> gaps_before(std::shared_ptr<Flight> flight, std::uint32_t index);
+  // Corrects the gaps of a repeat that is in an earlier chunk than the one that has replied.
+  Task<Landed> in_earlier_chunk(std::shared_ptr<Flight> flight, Landed landed);
   // Fails with record_expired if the batch is no longer where an earlier run has appended it.
   Task<> check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply);
   // One try at the primary. Ends early if the chunk gets a newer version meanwhile.

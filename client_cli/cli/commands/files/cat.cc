@@ -9,8 +9,9 @@ namespace {
 Result<int> run_cat(Session& session, const Arguments& arguments) {
   Result<std::uint64_t> from = arguments.number("offset", 0, 0, UINT64_MAX / 2);
   if (!from) return fail(std::move(from));
+  const std::optional<std::uint64_t> start = arguments.has("offset") ? std::optional(*from) : std::nullopt;
   return for_each_path(session, "cat", arguments.rest(),
-                       [&](const std::string& path) { return write_to_output(session, path, *from); });
+                       [&](const std::string& path) { return write_to_output(session, path, start); });
 }
 
 }  // namespace
@@ -21,7 +22,8 @@ const Command kCat{
     .usage = "PATH... [--offset N]",
     .summary = "write files to standard output",
     .help =
-        "Writes the bytes unchanged and adds nothing.\n"
+        "Writes the bytes unchanged and adds nothing. Of a file with a retention policy,\n"
+        "it writes the part that is still kept.\n"
         "Example: cat /logs/today | grep error",
     .options = {{0, "offset", "N", "start at this byte offset"}},
     .arguments_min = 1,

@@ -26,7 +26,8 @@ Task<std::vector<Record>> some_records(Reading& reading, Filesystem& filesystem)
   if (!reading.reader) {
     Filesystem::Open how = Filesystem::Open::read;
     std::shared_ptr<client::File> file = co_await filesystem.open(reading.path, how);
-    reading.reader = std::make_shared<RecordReader>(std::move(file), filesystem.chunk_size(), reading.from);
+    co_await client::check_record_offset(file, reading.from);
+    reading.reader = std::make_shared<RecordReader>(std::move(file), reading.from);
     reading.reader->on_unframed(warning_of_unframed(reading.session, reading.path));
   }
   std::vector<Record> records;
