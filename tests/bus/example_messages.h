@@ -850,6 +850,16 @@ void each_example_message(Visit&& visit) {
                                                      {165536, 0},
                                                      true,
                                                      {1500, 3, 1 << 20, 200}});
+
+  visit("master.list_gaps", ListGaps{InodeId{7}, 128 << 20});
+  visit("master.list_gaps.reply", ListGaps::Reply{{(192 << 20) - 5000}, false, 3000, 64 << 20, 1000});
+  visit("master.stat.reply.gaps", FileInfo{.path = "/a/b",
+                                           .size = (128 << 20) + 2000,
+                                           .begin = (64 << 20) - 1000,
+                                           .appends = true,
+                                           .gaps = 3000,
+                                           .expired_gaps = 1000});
+  visit("master.truncate.gapless", Truncate{"/a/b", 5000, true});
 }
 
 }  // namespace gfs::bus

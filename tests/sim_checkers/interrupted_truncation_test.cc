@@ -148,7 +148,7 @@ TEST_F(InterruptedTruncation, AnOpenFileDoesNotTakeACutForAGap) {
   const auto file = must(filesystem->open(path, client::Filesystem::Open::read));
   must(filesystem->truncate(path, kKept));
   EXPECT_EQ(must(file->read(0, 2 * kKept)).size(), kKept);
-  EXPECT_FALSE(world.run(file->read_gapless(0, 2 * kKept), 60s));
+  EXPECT_FALSE(world.run(file->read_exactly(0, 2 * kKept), 60s));
 }
 
 TEST_F(InterruptedTruncation, IsConcludedBeforeASnapshot) {

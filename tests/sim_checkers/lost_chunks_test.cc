@@ -115,7 +115,7 @@ struct LostChunks : ClusterTest {
     } else if (way == "copy") {
       for (transfer::SparseReader reader(*file); (co_await reader.next()).size() > 0;) continue;
     } else if (way == "records") {
-      for (client::RecordReader reader(file, kChunk); co_await reader.next();) continue;
+      for (client::RecordReader reader(file); co_await reader.next();) continue;
     } else if (way == "follow") {
       for (client::Follower follower(*filesystem, "/f"); (co_await follower.next()).after < file->size();) continue;
     } else {
