@@ -5,7 +5,9 @@
 #include <optional>
 #include <vector>
 
+#include "client_cli/c/append_mode.h"
 #include "client_cli/c/calls.h"
+#include "client_cli/c/left_open.h"
 #include "client_cli/client/io/open_file.h"
 
 using namespace gfs;  // the C API is in the global namespace
@@ -29,6 +31,8 @@ struct gfs_file {
   std::vector<Missing> missing;  // failed ranges that have not been rewritten yet
   Semaphore turn{1};             // serializes the calls
   c::HandleUses uses;
+  std::optional<c::AppendMode> appends;  // with GFS_APPEND
+  std::optional<Error> failed_write;     // the last write, unless the file is a replacement
 };
 
 namespace {
@@ -89,8 +93,24 @@ Task<std::uint64_t> write_new(gfs_file* file, std::uint64_t offset, std::size_t 
   co_return size;
 }
 
+Task<std::uint64_t> noting_failure(gfs_file* file, Task<std::uint64_t> writing) {
+  Result<std::uint64_t> written = co_await std::move(writing).outcome();
+  file->failed_write = written ? std::nullopt : std::optional(written.error());
+  co_return co_await std::move(written);
+}
+
+Task<std::uint64_t> append_to(gfs_file* file, Bytes bytes) {
+  if (!file->appends)
+    co_await fail(Code::invalid_argument, "{} was not opened with GFS_APPEND", file->file->info().path);
+  if (bytes.empty()) co_return shown_size(file);
+  co_return co_await noting_failure(file, file->appends->append(std::move(bytes)));
+}
+
 Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t size, c::Part part) {
-  if (!file->replaces) co_return co_await write(file->file, offset, size, std::move(part));
+  if (file->appends)
+    co_await fail(Code::invalid_argument, "{} is open for appending, so a write cannot have an offset",
+                  file->file->info().path);
+  if (!file->replaces) co_return co_await noting_failure(file, write(file->file, offset, size, std::move(part)));
   const Semaphore::Held turn = co_await serialize_call(file);
   Result<std::uint64_t> written = co_await write_new(file, offset, size, std::move(part)).outcome();
   const std::uint64_t end = offset + std::min<std::uint64_t>(size, std::numeric_limits<std::uint64_t>::max() - offset);
@@ -112,6 +132,7 @@ Task<std::uint64_t> read_from(gfs_file* file, std::uint64_t offset, char* to, st
 
 Task<> sync(gfs_file* file) {
   const Semaphore::Held turn = co_await serialize_call(file);
+  if (file->appends) co_await file->appends->sync();
   co_await file->file->sync();
 }
 
@@ -157,14 +178,16 @@ Task<> truncate_replacement(Filesystem& filesystem, gfs_file* file, std::uint64_
 }
 
 Task<> truncate_file(Filesystem& filesystem, gfs_file* file, std::uint64_t size) {
-  return file->replaces ? truncate_replacement(filesystem, file, size) : open_file(file).truncate(size);
+  if (file->replaces) co_return co_await truncate_replacement(filesystem, file, size);
+  if (file->appends) co_await file->appends->sync();
+  co_await open_file(file).truncate(size);
 }
 
 // Publishes the file under its name, or discards it if that fails or the file is incomplete.
-Task<> finish(Filesystem& filesystem, gfs_file* file) {
+Task<> finish(Filesystem& filesystem, gfs_file* file, Filesystem::Finish how) {
   Result<client::FileInfo> named = client::FileInfo{};
   if (file->missing.empty()) {
-    named = co_await filesystem.finish_file(file->file, file->replaces->path, file->replaces->how).outcome();
+    named = co_await filesystem.finish_file(file->file, file->replaces->path, how).outcome();
   } else {
     named = fail(Error(file->missing.front().why));
   }
@@ -174,11 +197,35 @@ Task<> finish(Filesystem& filesystem, gfs_file* file) {
 }
 
 Task<> finish_or_close(Filesystem& filesystem, gfs_file* file) {
-  return file->replaces ? finish(filesystem, file) : file->file->close();
+  if (file->replaces) co_return co_await finish(filesystem, file, file->replaces->how);
+  if (file->appends) co_await file->appends->sync();
+  co_await file->file->close();
 }
 
 Task<> drop(Filesystem& filesystem, gfs_file* file) {
   if (file->replaces) co_await filesystem.drop_file(file->file);
+}
+
+// Other threads may still be writing to a file that is left open.
+Task<> end_left_open(Filesystem& filesystem, gfs_file* file, c::WrittenFile::Step step) {
+  using Step = c::WrittenFile::Step;
+  if (step == Step::sync) co_return co_await sync(file);
+  const Semaphore::Held turn = co_await serialize_call(file);
+  if (step == Step::drop) co_return co_await drop(filesystem, file);
+  if (step == Step::create) co_return co_await finish(filesystem, file, Filesystem::Finish());
+  co_await finish_or_close(filesystem, file);
+  if (file->failed_write) co_await fail(Error(*file->failed_write));
+}
+
+gfs_file* tracked(gfs_file* file) {
+  c::WrittenFile written{file->core, open_file(file).context().endpoint.cluster(), file->file->info().path};
+  if (file->replaces) written.replaced = file->replaces->replaced;
+  written.perform = [file](Filesystem& filesystem, c::WrittenFile::Step step) {
+    return end_left_open(filesystem, file, step);
+  };
+  written.is_empty = [file] { return file->end == 0; };
+  c::track(file, std::move(written));
+  return file;
 }
 
 // Like open(2), it creates the missing target of a symbolic link.
@@ -191,15 +238,21 @@ Task<std::shared_ptr<client::File>> open_path(Filesystem& filesystem, std::strin
 }
 
 Task<gfs_file*> open(Filesystem& filesystem, c::Core core, std::string path, int how) {
+  if (how == GFS_APPEND) {
+    gfs_file* const file = co_await open(filesystem, std::move(core), std::move(path), GFS_CREATE);
+    file->appends.emplace(filesystem, file->file->info());
+    co_return file;
+  }
   if (how < GFS_READ || how > GFS_REPLACE) co_await fail(Code::invalid_argument, "{} is no way to open a file", how);
   if (how != GFS_REPLACE) {
     std::shared_ptr<client::File> file =
         co_await open_path(filesystem, std::move(path), static_cast<Filesystem::Open>(how));
-    co_return new gfs_file{std::move(core), std::move(file), std::nullopt};
+    auto* const opened = new gfs_file{std::move(core), std::move(file), std::nullopt};
+    co_return how == GFS_READ ? opened : tracked(opened);
   }
   c::Place place = co_await c::place_of(filesystem, std::move(path));
   std::shared_ptr<client::File> file = co_await filesystem.begin_file(place.path);
-  co_return new gfs_file{std::move(core), std::move(file), std::move(place)};
+  co_return tracked(new gfs_file{std::move(core), std::move(file), std::move(place)});
 }
 
 template <class Work>
@@ -208,6 +261,7 @@ int close_with(gfs_file* file, Work work) {
     if (file == nullptr) return 0;
     const Result<> here = file->core->check_use();
     if (!here) return c::note(Error(here.error()));  // in the child of a fork() it is left alone
+    if (const std::optional<Result<>> at_exit = c::untrack(file)) return *at_exit ? 0 : c::note(at_exit->error());
     const int closed = c::result_of(file->core, std::move(work));
     delete file;
     return closed;
@@ -269,6 +323,14 @@ std::int64_t gfs_file_write(gfs_file* file, std::uint64_t offset, const void* fr
   });
 }
 
+std::int64_t gfs_file_append(gfs_file* file, const void* from, std::size_t size) {
+  return c::run({.on = file, .from = from, .size = size, .what = GFS_CALL_FILE_APPEND});
+}
+
+std::int64_t gfs_file_begin(const gfs_file* file) {
+  return file->replaces ? 0 : static_cast<std::int64_t>(file->file->info().begin);
+}
+
 int gfs_file_sync(gfs_file* file) {
   return c::guarded([&]() -> int { return c::result_of(file->core, [&](Filesystem&) { return sync(file); }); });
 }
@@ -297,6 +359,20 @@ int gfs_file_close(gfs_file* file) {
 
 int gfs_file_drop(gfs_file* file) {
   return close_with(file, [file](Filesystem& filesystem) { return drop(filesystem, file); });
+}
+
+int gfs_file_leave(gfs_file* file) {
+  return c::guarded([&]() -> int {
+    if (file == nullptr) return 0;
+    if (Result<> here = file->core->check_use(); !here) return c::note(std::move(here).error());
+    Result<bool> waits = c::leave(file, [](gfs_file* one) { delete one; });
+    return waits ? static_cast<int>(*waits) : c::note(std::move(waits).error());
+  });
+}
+
+int gfs_file_store_at_exit(gfs_file* file, int stores) {
+  c::store_at_exit(file, stores != 0);
+  return 0;
 }
 
 namespace {
@@ -346,6 +422,9 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
     case GFS_CALL_FILE_WRITE:
       done.value = static_cast<std::int64_t>(co_await write_to(file, given.offset, bytes.size(), c::parts_of(bytes)));
       break;
+    case GFS_CALL_FILE_APPEND:
+      done.value = static_cast<std::int64_t>(co_await append_to(file, std::move(bytes)));
+      break;
     case GFS_CALL_FILE_SYNC:
       co_await sync(file);
       break;
@@ -360,6 +439,10 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
       break;
     default: {
       co_await file->uses.ended();
+      if (std::optional<Result<>> at_exit = c::untrack(file)) {
+        co_await std::move(*at_exit);
+        break;
+      }
       const std::unique_ptr<gfs_file> closed(file);
       co_await (given.what == GFS_CALL_FILE_CLOSE ? finish_or_close(filesystem, file) : drop(filesystem, file));
     }
@@ -370,9 +453,10 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
 }  // namespace
 
 c::Call c::call_of_file(const gfs_call& given) {
-  const bool by_inode = given.what == GFS_CALL_FILE_STAT || given.what == GFS_CALL_FILE_TRUNCATE;
+  const bool by_inode = given.what >= GFS_CALL_FILE_STAT && given.what <= GFS_CALL_FILE_APPEND;
   if (!by_inode && (given.what < GFS_CALL_READ || given.what > GFS_CALL_FILE_DROP)) return {};
-  const bool writes = given.what == GFS_CALL_WRITE || given.what == GFS_CALL_FILE_WRITE;
+  const bool writes =
+      given.what == GFS_CALL_WRITE || given.what == GFS_CALL_FILE_WRITE || given.what == GFS_CALL_FILE_APPEND;
   Bytes bytes = writes ? copied(given.from, given.size) : Bytes();
   if (given.what > GFS_CALL_FILE_OPEN) {
     return {static_cast<gfs_file*>(given.on)->core,

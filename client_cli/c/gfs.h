@@ -241,13 +241,20 @@ typedef enum gfs_how {
   GFS_WRITE = 1,      /* read and write an existing file */
   GFS_CREATE = 2,     /* read and write; create the file if it is missing */
   GFS_CREATE_NEW = 3, /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
-  GFS_REPLACE = 4     /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
+  GFS_REPLACE = 4,    /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
+  GFS_APPEND = 7      /* read, and write with gfs_file_append(); create the file if it is missing */
 } gfs_how;
 GFS_API gfs_file* gfs_file_open(gfs_client* client, const char* path, int how);
 GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t size);
 /* Returns when all replicas have the data; call gfs_file_sync() to make it durable. With GFS_REPLACE, a large write may
  * still be in progress on return, and a later call reports its failure. */
 GFS_API int64_t gfs_file_write(gfs_file* file, uint64_t offset, const void* from, size_t size);
+/* Appends raw bytes to a file that was opened with GFS_APPEND, beside any number of other writers, and returns the offset
+ * of the first byte. Up to 16 MiB stay in one piece. After a failure, a next call with the same bytes is a retry, and the
+ * file gets them once. It fails with GFS_INVALID_ARGUMENT if the file holds records. */
+GFS_API int64_t gfs_file_append(gfs_file* file, const void* from, size_t size);
+/* Returns gfs_info.begin as of the open, where a read of the whole file starts. It never waits. */
+GFS_API int64_t gfs_file_begin(const gfs_file* file);
 GFS_API int gfs_file_sync(gfs_file* file);
 GFS_API int64_t gfs_file_size(gfs_file* file);
 /* Like fstat(), describes the open file. The size is that of gfs_file_size(). */
@@ -261,10 +268,24 @@ GFS_API int gfs_file_close(gfs_file* file);
 /* Closes the file without syncing. With GFS_REPLACE, the new contents are discarded and the existing file is kept. */
 GFS_API int gfs_file_drop(gfs_file* file);
 
+/* Files that are still open when the process exits with status 0 are closed then, before the exit handlers run that were
+ * registered before the first open for writing. If a file cannot be stored, or its last write has failed, the status
+ * becomes 1. A replacement is discarded after any other status, or if its path was replaced or removed since the open.
+ * The library names each file that it has not stored on standard error.
+ *
+ * With `stores` 0, only gfs_file_close() publishes this replacement. The function never waits, and returns 0. */
+GFS_API int gfs_file_store_at_exit(gfs_file* file, int stores);
+/* Releases a handle that the program has lost without closing it. It is for destructors and finalizers, which cannot tell
+ * whether the program has failed. It closes the file and returns 0, but never replaces an existing file: in that case it
+ * returns 1, and the replacement stays open until the process exits. An empty replacement of a file is discarded. */
+GFS_API int gfs_file_leave(gfs_file* file);
+
 /* ---- Records */
 /* Appends a record atomically and exactly once, and returns its offset. A missing file is created. Records are framed
  * so that gfs_follow() and gfs_consume() can read them back, so the file is not plain text. Concurrent appends to one
- * file are batched. If the call fails with GFS_MAY_HAVE_HAPPENED, calling it again may create a duplicate. */
+ * file are batched. If the call fails with GFS_MAY_HAVE_HAPPENED, calling it again may create a duplicate.
+ *
+ * A file takes either records or raw appends, whichever came first. The other kind fails with GFS_INVALID_ARGUMENT. */
 GFS_API int64_t gfs_append(gfs_client* client, const char* path, const void* record, size_t size);
 
 /* A record with an id, which lets the cluster recognize a retry, even by another process. */
@@ -273,15 +294,15 @@ typedef struct gfs_record {
   size_t size;
   const char* writer; /* a UUID, as for `gfs-cli rappend --client`, or any other name. One process uses it at a time */
   uint64_t sequence;  /* at least 1, and higher for each new record of this writer in this file; gaps are allowed */
-  int64_t since_ms;   /* 0, or a time before the first attempt, such as that of the event that caused the record */
+  int64_t since_ms;   /* a time before the record's first attempt, such as that of the event that caused it */
   uint64_t reserved[4]; /* must be 0 */
 } gfs_record;
 /* Like gfs_append(), but a call with the same id and data returns the first offset and appends nothing. It is
  * therefore safe to retry after any error or a restart. The same id with other data fails with GFS_CONFLICT.
  *
- * The cluster remembers the last 64 records of a writer for at least an hour. An older sequence fails with
- * GFS_RECORD_EXPIRED. After that hour the writer may be forgotten, and a retry is then appended again, unless `since_ms`
- * is set: in that case it fails with GFS_RECORD_EXPIRED too. */
+ * The cluster remembers the last 64 records of a writer for about an hour. A retry that it cannot recognize fails with
+ * GFS_RECORD_EXPIRED, provided that it has the same `since_ms`. That time may be 0 only if `writer` is the id of a job
+ * that this client has received and not yet settled, or $GFS_JOB. */
 GFS_API int64_t gfs_append_as(gfs_client* client, const char* path, const gfs_record* record);
 /* An append returns when all replicas have the record. This function waits until the records that the client has
  * appended to the file are also synced to disk. */
@@ -348,7 +369,7 @@ typedef struct gfs_message {
   uint64_t offset;      /* record: its offset in the file */
   uint64_t after;       /* record: the offset from which to read the next record */
   uint64_t missed;      /* record: the number of preceding bytes that are no longer retained */
-  int64_t time_ms;      /* event: its time, since the Unix epoch */
+  int64_t time_ms;      /* event: its time, since the Unix epoch. Consumed record: a gfs_record.since_ms for its id */
   const char* kind;     /* event: its kind, such as "file.created" */
   const char* path;     /* event: its path, or "" if it has none. Job of a directory: the path of its file */
   const char* position; /* event: its position in the cluster's log, such as "1:905:0". Live event: its unique id.
@@ -565,6 +586,7 @@ typedef enum gfs_function {
   GFS_CALL_AGAIN_AFTER = 50,      /* offset, size (the delay) */
   GFS_CALL_FILE_STAT = 60,        /* the result is in `entries` */
   GFS_CALL_FILE_TRUNCATE = 61,    /* offset */
+  GFS_CALL_FILE_APPEND = 62,      /* from, size */
   GFS_CALL_STAT_FOLLOW = 70,      /* path; the result is in `entries` */
   GFS_CALL_MKDIR_NEW = 71,        /* path */
   GFS_CALL_RMDIR = 72,            /* path */

@@ -7,6 +7,7 @@
 #include "client_cli/c/stream.h"
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/events/event_json.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/follow.h"
 #include "client_cli/client/job_feed.h"
 #include "client_cli/splits/split_reader.h"
@@ -162,6 +163,8 @@ class QueueSource final : public Source {
     out.shown.tries = job.tries();
     out.path = job.path;
     out.position = job.id().text();
+    out.shown.time_ms = job.since_ms() > 0 ? job.since_ms() : filesystem_.executor().wall_now();
+    attempts().begin(job.id());
     jobs_.emplace(out.shown.id, std::move(job));
     co_return out;
   }
@@ -175,10 +178,7 @@ class QueueSource final : public Source {
   }
 
   void untaken(std::uint64_t id) override {
-    const auto found = jobs_.find(id);
-    if (found == jobs_.end()) return;
-    found->second.give_back();
-    jobs_.erase(found);
+    if (Result<client::Job> job = take(id)) job->give_back();
   }
   void stop() override { feed_.stop(); }
   Task<> flush() override { return feed_.report(); }
@@ -186,15 +186,17 @@ class QueueSource final : public Source {
     if (has_failed || !jobs_.empty()) feed_.note_failure();
   }
   Task<> leave() override {
-    for (auto& [id, job] : jobs_) job.again();  // the application has received these jobs
-    jobs_.clear();
+    while (!jobs_.empty()) take(jobs_.begin()->first)->again();  // the application has received these jobs
     co_await feed_.leave();
   }
 
  private:
+  client::JobAttempts& attempts() { return filesystem_.parts().context.jobs; }
+
   Result<client::Job> take(std::uint64_t id) {
     auto found = jobs_.extract(id);
     if (!found) return fail(Code::not_found, "this record is settled already, or of another stream");
+    attempts().end(found.mapped().id());
     return std::move(found.mapped());
   }
 

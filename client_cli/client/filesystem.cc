@@ -176,8 +176,13 @@ Task<std::shared_ptr<Appender>> Filesystem::open_appender(std::string path, Appe
   if (!info) co_await fail(std::move(info));
   std::shared_ptr<WriteClaim> claim = info->watched ? parts_->claims.of(*info) : nullptr;
   if (claim && !co_await claim_unless_removed(claim.get())) co_return co_await open_appender(std::move(path), options);
-  std::shared_ptr<FileAppender> file = parts_->appender(*info, options);
-  co_return parts_->handles.give(std::make_shared<OpenAppender>(std::move(file), std::move(*info), std::move(claim)));
+  const auto find = [parts = parts_.get(), options](const FileInfo& file, AppendKind kind) {
+    AppendOptions of_kind = options;
+    of_kind.kind = kind;
+    return parts->appender(file, of_kind);
+  };
+  co_return parts_->handles.give(
+      std::make_shared<OpenAppender>(find, options.kind, std::move(*info), std::move(claim)));
 }
 
 // Only the last chunk can have unsynced records, because a chunk is synced when it is sealed.

@@ -40,7 +40,7 @@ struct Admin::Parts {
     auto made = [&] { return std::make_shared<FileAppender>(context, writer, info, options, appends.of(info)); };
     const bool own_sequences = !options.client.nil() || options.next_sequence != 1;
     if (own_sequences) return made();
-    std::weak_ptr<FileAppender>& shared = appenders[{info.inode, options.batch, options.in_flight}];
+    std::weak_ptr<FileAppender>& shared = appenders[{info.inode, options.batch, options.in_flight, options.kind}];
     std::shared_ptr<FileAppender> file = shared.lock();
     if (!file) {
       file = made();
@@ -81,7 +81,8 @@ struct Admin::Parts {
   ChunkWriter writer;
   PackWriter packs{context};
   UnsyncedAppends appends{context, writer};
-  std::map<std::tuple<InodeId, std::uint64_t, std::size_t>, std::weak_ptr<FileAppender>> appenders;  // shared ones
+  // The appenders that are shared.
+  std::map<std::tuple<InodeId, std::uint64_t, std::size_t, AppendKind>, std::weak_ptr<FileAppender>> appenders;
   AppendClaims claims{context};
   Handles handles;
 };

@@ -94,7 +94,7 @@ Task<> LogWriter::append(std::uint64_t address, Bytes bytes, std::uint64_t gaps)
   while (!writing_->failed && !writing_->has_room(size, context.settings.window)) co_await writing_->settled.wait();
   if (writing_->failed) co_await fail(Error(*writing_->failed));
   if (!writing_->appender) {
-    const AppendOptions options{.in_flight = kLogAppendsInFlight};
+    const AppendOptions options{.in_flight = kLogAppendsInFlight, .kind = AppendKind::unknown};
     writing_->appender = std::make_shared<FileAppender>(context, writing_->chunks, info(), options);
   }
   Result<Future<Appended>> queued = writing_->appender->append_at(address, std::move(bytes));

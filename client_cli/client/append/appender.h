@@ -24,6 +24,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -70,6 +71,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   void expect_sync_after(std::uint64_t sequence) { sync_after_ = sequence; }
   Task<> sync();
   UnsyncedWrites& unsynced() const { return *unsynced_; }
+  AppendKind kind() const { return kind_; }
 
  private:
   // The chunk that appends go to, by the master's answer.
@@ -109,6 +111,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   Task<> locate_again(std::shared_ptr<Flight> flight);
   Task<> locate_next(std::shared_ptr<Flight> flight);
   Task<std::shared_ptr<const Target>> locate_last(ChunkVersion failed, ServerId unreachable, Instant deadline);
+  Task<bus::LocateForAppend::FirstBytes> examine(std::uint32_t index, Instant deadline);
   Task<> push_parts(std::shared_ptr<Flight> flight);
   Task<> recover(std::shared_ptr<Flight> flight, Error error, ServerId server);
   void land(Flight& flight, Result<Landed> result);
@@ -125,6 +128,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   const FileInfo info_;
   const ClientId client_;
   const bool kept_;  // the id is the caller's
+  const AppendKind kind_;
   const std::size_t in_flight_max_;
   const std::shared_ptr<UnsyncedWrites> unsynced_;
 
@@ -154,10 +158,15 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
 class OpenAppender final : public Appender {
  public:
-  OpenAppender(std::shared_ptr<FileAppender> file, FileInfo info, std::shared_ptr<WriteClaim> claim = {})
-      : file_(std::move(file)), info_(std::move(info)), claim_(std::move(claim)) {}
+  // Returns the FileAppender for a kind. Appenders of different kinds never share one.
+  using Find = std::function<std::shared_ptr<FileAppender>(const FileInfo&, AppendKind)>;
+  OpenAppender(Find find, AppendKind kind, FileInfo info, std::shared_ptr<WriteClaim> claim)
+      : find_(std::move(find)), file_(find_(info, kind)), info_(std::move(info)), claim_(std::move(claim)) {}
 
   const FileInfo& info() const override { return info_; }
+  void set_kind(AppendKind kind) override {
+    if (kind != file_->kind()) file_ = find_(info_, kind);
+  }
   Task<Appended> append(Bytes record) override;
   Task<Appended> append_as(std::uint64_t sequence, Bytes record) override;
   Task<std::int64_t> now_ms() override { return file_->now_ms(); }
@@ -168,7 +177,8 @@ class OpenAppender final : public Appender {
  private:
   Result<> usable() const;
 
-  const std::shared_ptr<FileAppender> file_;
+  const Find find_;
+  std::shared_ptr<FileAppender> file_;
   const FileInfo info_;
   const std::uint64_t losses_ = file_->unsynced().losses();
   std::shared_ptr<WriteClaim> claim_;  // of a watched file

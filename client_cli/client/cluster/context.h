@@ -109,7 +109,9 @@ struct Context {
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;
   // The question number is part of the key: a read after an open() never joins a question asked before it.
   SingleFlight<std::tuple<InodeId, std::uint32_t, LayoutCache::Question>, bus::ChunkLayout> locating_to_read;
-  SingleFlight<std::pair<InodeId, ChunkVersion>, bus::LocateForAppend::Reply> locating_to_append;
+  SingleFlight<std::tuple<InodeId, ChunkVersion, bus::AppendKind, bus::LocateForAppend::FirstBytes>,
+               bus::LocateForAppend::Reply>
+      locating_to_append;
 };
 
 }  // namespace gfs::client

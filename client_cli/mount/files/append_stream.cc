@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/log.h"
 #include "base/probe.h"
 
 namespace gfs::mount {
@@ -15,6 +16,16 @@ constexpr Duration kLinger = 10ms;  // for more writes, before a small record is
 constexpr Duration kSplitWait = 500ms;
 
 }  // namespace
+
+Task<> AppendStream::check_kind() {
+  const InodeRecord& record = view_.record();
+  const bool takes_any = record.append_kind == bus::AppendKind::unknown && record.chunks == 0;
+  if (is_raw_ || takes_any || record.append_kind == bus::AppendKind::raw) co_return;
+  Result<std::int64_t> located = co_await locate().outcome();
+  if (located) co_return;
+  if (located.error().code == Code::invalid_argument) log::warn("append_refused", {{"why", located.error().message}});
+  co_await fail(std::move(located));
+}
 
 void AppendStream::add(std::string bytes, std::optional<ThreadId> split_by) {
   if (bytes.empty()) return;
@@ -70,15 +81,22 @@ void AppendStream::pump() {
   });
 }
 
-Task<> AppendStream::send(Bytes record) {
+Task<std::int64_t> AppendStream::locate() {
   Connection& connection = services_.connection;
   if (!appender_) {
     const client::AppendOptions options{.client = services_.writer};
     appender_ = std::make_shared<client::FileAppender>(connection.context, connection.writer, view_.info(), options);
     appender_->rule_out_replays();
   }
-  const auto locate = [this] { return appender_->now_ms(); };
-  const std::int64_t asked_ms = co_await connection.persist<std::int64_t>(locate);
+  const auto attempt = [appender = appender_] { return appender->now_ms(); };
+  const std::int64_t now_ms = co_await connection.persist<std::int64_t>(attempt);
+  is_raw_ = true;
+  co_return now_ms;
+}
+
+Task<> AppendStream::send(Bytes record) {
+  Connection& connection = services_.connection;
+  const std::int64_t asked_ms = co_await locate();
   const std::uint64_t sequence = ++services_.last_sequence;
   if (done_ + record.size() == sync_at_) appender_->expect_sync_after(sequence);
   // Asking for the map of gaps now saves a round trip after the append.
