@@ -100,6 +100,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   // The group has taken the members from the entry already, whatever its request was.
   const bool members = std::holds_alternative<SetMastersOp>(op.body);
   const bool had_versions = rules().has_versions;
+  const bool counted_holes = rules().counts_holes;
   tables_.level = level_after(tables_.level, op);
   if (rules().counts_offsets) tables_.names.stop_counting_gaps();
   if (rules().orders_files && !std::holds_alternative<BeginEpochOp>(op.body))
@@ -107,7 +108,8 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   if (MUTANT("order_by_wall_clock")) tables_.order_lead = shown_time_ - last_time_;
   if (std::optional<Decision> before = repeated(op.header); before && !members) return *std::move(before);
   if (observer_ != nullptr) observer_->before(op);
-  StateUpdate update(*this, tables_, dropped_, attached_);
+  StateUpdate update(*this, tables_, dropped_, unmeasured_, attached_);
+  if (!counted_holes && rules().counts_holes) count_all_holes(update);
   update.has_readers = op.header.readers;
   Decision decision = std::visit(
       [&](const auto& one) {

@@ -148,6 +148,8 @@ class MasterState {
   // Chunks that lost their last file since the previous call, at most kDroppedMax. A hint where replicas may be left;
   // not part of the state.
   std::vector<DroppedChunk> take_dropped() { return std::exchange(dropped_, {}); }
+  // The same for the chunks that have begun to count with more bytes, which may be holes.
+  std::vector<ChunkRange> take_unmeasured() { return std::exchange(unmeasured_, {}); }
   // At most one observer; nullptr for none. It is not part of the state: assigning another state replaces it, too.
   void observe(StateObserver* observer) { observer_ = observer; }
   // `attached` is called, during apply(), before an existing inode gets a name in a directory. Like the observer, it is not
@@ -194,6 +196,7 @@ class MasterState {
   };
   std::optional<Clock> clock_;
   std::vector<DroppedChunk> dropped_;
+  std::vector<ChunkRange> unmeasured_;
   StateObserver* observer_ = nullptr;
   Attached attached_;
   ChangeWatcher* watcher_ = nullptr;

@@ -20,6 +20,14 @@ struct FakeReplicas {
     }
     co_return reply;
   }
+  Task<bus::MeasureChunks::Reply> measure(bus::MeasureChunks ask, bus::Caller /*caller*/) {
+    bus::MeasureChunks::Reply reply;
+    for (const ChunkHandle handle : ask.handles) {
+      const bus::ReportChunks::Held* replica = server.holding(handle);
+      reply.replicas.push_back({replica != nullptr ? replica->version : Version(), kChunkSize, kChunkSize});
+    }
+    co_return reply;
+  }
   Task<bus::Done> extend(bus::ExtendChunk /*ask*/, bus::Caller /*caller*/) { co_return bus::Done{}; }
 
   FakeServer& server;
@@ -275,6 +283,7 @@ Task<> FakeServer::join() {
 Task<> FakeServer::run() {
   FakeReplicas replicas{*this, configured};
   endpoint_->serve<&FakeReplicas::read>(replicas);
+  endpoint_->serve<&FakeReplicas::measure>(replicas);
   endpoint_->serve<&FakeReplicas::extend>(replicas);
   while (true) {
     Result<> joined = co_await join().outcome();

@@ -201,6 +201,11 @@ class RandomOps {
   }
 
   OpBody expiring(const MasterState& state) {
+    if (state.level() >= 10 && random_.chance(0.2)) {
+      const InodeId sparse = file(state);
+      const ChunkHandle handle = state.chunks().at(sparse, static_cast<std::uint32_t>(random_.below(3)));
+      return NoteHolesOp{{{handle, random_.below(2 * state.chunk_size())}}, {sparse}};
+    }
     if (state.level() >= 9 && random_.chance(0.1)) return work();
     if (state.level() >= 9 && random_.chance(0.1)) return sharing(state);
     if (state.level() >= 8 && random_.chance(0.05)) {

@@ -39,7 +39,7 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 PARTS = {
     "master": "state < settings.h < log < cluster < files < health < migration < .",
     "master/state": "containers < namespace chunks < .|ops|keys|queues|mounts|consensus|deletion|expiry|packs|objects"
-    "|backup|versions|work|migration",
+    "|backup|versions|work|holes|migration",
     "master/log": "monitoring consensus/raft < journal < events < checkpoint < recovery < consensus < .",
     "master/cluster": "servers < keys versions < layout < overload repair < space packs masters < .",
     "master/files": "events versions < backup < expiry < objects queues < services < mounts shadow < .",

@@ -74,6 +74,7 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
   reply.gaps = state_.gaps_before(ask.inode, reply.size);
   reply.expired_gaps = state_.gaps_before(ask.inode, reply.begin);
   reply.chunks = inode->chunks;
+  reply.next = state_.chunks().next(ask.inode, std::uint64_t{ask.first} + count).value_or(inode->chunks);
   reply.loss_stamp = state_.loss_stamp(ask.inode);
   reply.truncation = layout_.truncation.last_begun(ask.inode);
   Result<> settled;
@@ -147,6 +148,10 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.check_kept(ask.inode, ask.index);
   co_await state_.mounts().check_holder(ask.holder);
+  if (!ask.keeps_description && !ask.frees && layout_.holes.is_barred(ask.inode, ask.index)) {
+    co_await layout_.holes.prepare_quota(ask.inode, 0);
+    if (layout_.holes.is_barred(ask.inode, ask.index)) co_await check_storing(state_.names(), ask.inode, 1);
+  }
   const WaitingWriters::Request waiting(layout_.writers, ask.inode);
   const ChunkHandle before = state_.chunks().at(ask.inode, ask.index);
   for (int round = 0; round < kRoundsMax; ++round) {
@@ -165,6 +170,7 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
     if (still_its && chunk->configuration.version == permitted && !layout_.activator.must_be_frozen(handle, *chunk)) {
       bus::ChunkLayout there = describe(ask.inode, *chunk, handle, false);
       add_ticket(there, caller, true);
+      layout_.holes.note_writer(ask.inode, ask.index);
       co_return there;
     }
     (void)co_await state_.names().file(ask.inode);
@@ -182,7 +188,7 @@ Task<Version> LayoutService::permit_writes(bus::LocateForWrite ask, ChunkHandle 
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
   if (!chunk) co_return Version();
   const bool is_taken = state_.check_file(ask.inode) && is_taken_for_removal(state_, ask.inode);
-  if (is_taken && ask.keeps_description) {
+  if ((is_taken || layout_.holes.is_barred(ask.inode, ask.index)) && ask.keeps_description) {
     // A frozen version serves the sync, but not a write that follows it.
     const Result<bus::Configure::Reply> frozen = co_await layout_.orders.configure(handle, *chunk, true).outcome();
     layout_.active.forget_up_to(handle, chunk->configuration.version);
@@ -372,7 +378,6 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
 Task<> LayoutService::before_truncation(InodeId file, bus::Truncate ask) {
   const std::uint64_t size = ask.gapless ? state_.end_address(file, ask.size) : ask.size;
   if (size == 0 || size > state_.size_max() || !state_.check_changeable_file(file)) co_return;
-  if (!check_growth(state_.names(), file, state_.names().inode(file)->size, size)) co_return;
   const auto last = static_cast<std::uint32_t>((size - 1) / state_.chunk_size());
   const WaitingWriters::Request waiting(layout_.writers, file);
   co_await stamp_change(state_, servers_, layout_, endpoint_, file, last);
@@ -552,6 +557,7 @@ Task<bool> LayoutService::try_to_pad(InodeId file, int round, Version* failed) {
 }
 
 Task<ChunkHandle> LayoutService::allocate(InodeId file, std::uint32_t index) {
+  co_await layout_.holes.prepare_quota(file, index * state_.chunk_size());
   for (int round = 0; round < kRoundsMax; ++round) {
     const Inode* inode = co_await state_.names().file(file);
     const ChunkHandle present = state_.chunks().at(file, index);

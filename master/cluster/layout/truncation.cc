@@ -7,7 +7,6 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/state/epoch.h"
-#include "master/state/namespace/rules.h"
 #include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
@@ -201,10 +200,6 @@ Task<bool> Truncation::cut_last_chunk(Request* request, Round* round) {
   const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
   if (primary == nullptr || activator_.must_be_frozen(op.cut, *chunk)) co_return false;
   op.version = chunk->configuration.version;
-  if (!request->begun && exceeds_quota(op.inode, op.size)) {
-    co_await log_refusal(std::move(op), request->caller.request, request->digest);
-    co_return false;
-  }
   bus::Peer peer = bus::Peer::on(primary->route);
   const NoteCutOp note{op.inode, op.size, op.cut, request->caller.request, request->digest};
   if (const Result<> noted = co_await note_cut(note, request->is_by_path()).outcome(); !noted) {
@@ -235,8 +230,7 @@ Task<std::optional<bus::FileInfo>> Truncation::log_size(Request* request, Round*
   Result<Decision> decided =
       co_await journal_.commit(std::move(op), caller.request, request->digest, caller.index).outcome();
   if (!decided && decided.error().code == Code::conflict) co_return std::nullopt;
-  // A quota refuses only to make a file longer.
-  if (!decided && request->begun && decided.error().code != Code::quota_exceeded)
+  if (!decided && request->begun)
     co_await fail(after_effects(std::move(decided).error(), "bytes may have been truncated"));
   Decision cut = co_await std::move(decided);
   cut.info.path = std::move(request->ask.path);
@@ -247,20 +241,6 @@ Task<bool> Truncation::pause_after(Request* request, Error error) {
   request->why = error.text();
   co_await endpoint_.executor().sleep(kAgain);
   co_return false;
-}
-
-bool Truncation::exceeds_quota(InodeId file, std::uint64_t size) const {
-  const Inode* inode = state_.names().inode(file);
-  return inode != nullptr && !check_growth(state_.names(), file, inode->size, size);
-}
-
-// The chunk must not lose its bytes beyond the logged size first. The refusal is logged because it causes an event.
-Task<> Truncation::log_refusal(TruncateOp op, RequestId request, std::uint32_t digest) {
-  const auto still_exceeds = [this, file = op.inode, size = op.size]() -> Result<> {
-    return exceeds_quota(file, size) ? Result<>() : fail(Code::conflict, "there is room now");
-  };
-  Result<Decision> refused = co_await journal_.commit_if(still_exceeds, std::move(op), request, digest).outcome();
-  if (!refused && refused.error().code != Code::conflict) co_await fail(std::move(refused));
 }
 
 Task<std::unique_ptr<Truncation::Cutting>> Truncation::take_turn(InodeId file) {

@@ -86,7 +86,7 @@ Task<bus::FileInfo> FileService::finish_file(bus::FinishFile ask, bus::Caller ca
     co_await fail(Code::not_found, "{}: the master was restored while this file was being written; write it again",
                   ask.path);
   }
-  if (before_finishing_) co_await before_finishing_(ask.inode);
+  if (before_finishing_) co_await before_finishing_(ask.inode, ask.size);
   FinishFileOp op{ask.inode, ask.path, ask.size, ask.replace, 0, ask.attributes};
   auto fill_in = [this](FinishFileOp& one) { fill_in_trash(one); };
   co_return co_await change(std::move(op), fill_in, std::move(ask.path), caller);

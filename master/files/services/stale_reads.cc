@@ -94,6 +94,8 @@ Task<bus::LocateForRead::Reply> StaleReads::locate_for_read(bus::LocateForRead a
   reply.gaps = there->gaps_before(ask.inode, reply.size);
   reply.expired_gaps = there->gaps_before(ask.inode, reply.begin);
   reply.chunks = inode->chunks;
+  const std::uint64_t after = std::uint64_t{ask.first} + std::min(ask.count, kPageMax);
+  reply.next = there->chunks().next(ask.inode, after).value_or(inode->chunks);
   for (ChunkHandle handle : there->chunks().range(ask.inode, ask.first, std::min(ask.count, kPageMax))) {
     const Chunk chunk = *there->chunks().find(handle);
     if (chunk.configuration.unwritten) continue;

@@ -67,6 +67,7 @@ void FrozenState::freeze_small_tables(const MasterState& state) {
   stacked_[PieceKind::groups] = tables.groups.freeze();
   stacked_[PieceKind::claims] = tables.claims.freeze();
   stacked_[PieceKind::barred_files] = tables.names.trash().freeze_barred();
+  stacked_[PieceKind::holes] = tables.names.holes().freeze();
   stacked_[PieceKind::work] = tables.work.freeze();
   stacked_[PieceKind::mounts] = tables.mounts.freeze();
   stacked_[PieceKind::directory_groups] = tables.directory_groups.freeze();
@@ -251,6 +252,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.cuts.load(piece);
     case PieceKind::barred_files:
       return state_.tables_.names.trash().load_barred(piece);
+    case PieceKind::holes:
+      return state_.tables_.names.holes().load(piece);
     case PieceKind::work:
       return state_.tables_.work.load(piece);
     case PieceKind::claims:

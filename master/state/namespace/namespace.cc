@@ -33,6 +33,7 @@ Usage& Usage::operator+=(const Usage& more) {
   files += more.files;
   directories += more.directories;
   bytes += more.bytes;
+  holes += more.holes;
   return *this;
 }
 
@@ -41,6 +42,7 @@ Usage& Usage::operator-=(const Usage& less) {
   files -= less.files;
   directories -= less.directories;
   bytes -= less.bytes;
+  holes -= less.holes;
   return *this;
 }
 
@@ -200,7 +202,7 @@ Usage Namespace::whole(InodeId id) const {
   id = resolve(id);
   const Inode& found = *inode(id);
   if (found.type != FileType::directory)
-    return {.files = 1, .bytes = counted_bytes(id, found.bytes()) - retention_.begin(id)};
+    return {.files = 1, .bytes = counted_bytes(id, found.bytes()) - retention_.begin(id), .holes = holes_.of(id)};
   Usage whole = usage(id);
   ++whole.directories;
   return whole;
@@ -216,8 +218,19 @@ void Namespace::resize(InodeId file, std::uint64_t size) {
 }
 
 void Namespace::recount(InodeId file, std::uint64_t bytes_before) {
-  const Usage more{.bytes = whole(file).bytes - bytes_before};  // may wrap
-  if (more.bytes == 0 || (inode(file)->parent.value == 0 && nameless_path(file))) return;
+  add_usage(file, {.bytes = whole(file).bytes - bytes_before});  // may wrap
+  set_holes(file, holes_.of(file));
+}
+
+void Namespace::set_holes(InodeId file, std::uint64_t holes) {
+  const Usage before = whole(file);
+  holes = std::min(holes, before.bytes);
+  holes_.set(file, holes);
+  add_usage(file, {.holes = holes - before.holes});  // may wrap
+}
+
+void Namespace::add_usage(InodeId file, const Usage& more) {
+  if (more == Usage() || (inode(file)->parent.value == 0 && nameless_path(file))) return;
   if (!pending_copy_ || !is_within(file, pending_copy_->head)) {
     for (const InodeId name : names_of(file)) grow(inode(name)->parent, more);
     return;
@@ -313,6 +326,7 @@ void Namespace::erase(InodeId id) {
   }
   retention_.erase(id);
   gaps_.erase(id);
+  holes_.set(id, 0);
   if (inode(id)->type == FileType::link) links_.erase(id);
   inodes_.erase(id);
 }

@@ -32,6 +32,7 @@
 #include "master/state/namespace/entry_map.h"
 #include "master/state/namespace/further_names.h"
 #include "master/state/namespace/gaps.h"
+#include "master/state/namespace/hole_table.h"
 #include "master/state/namespace/inode_table.h"
 #include "master/state/namespace/inode_texts.h"
 #include "master/state/namespace/nameless_files.h"
@@ -46,6 +47,9 @@ namespace gfs::master {
 // files are gone.
 struct Usage {
   std::uint64_t files = 0, directories = 0, bytes = 0;
+  std::uint64_t holes = 0;  // the part of `bytes` that is not stored; from log level 10 on
+  // What quotas and size limits count.
+  std::uint64_t stored() const { return bytes - holes; }
   std::uint64_t names() const { return files + directories; }
   Usage& operator+=(const Usage& more);
   Usage& operator-=(const Usage& less);
@@ -169,6 +173,7 @@ class Namespace {
   auto& packs(this auto& self) { return self.packs_; }
   auto& policies(this auto& self) { return self.policies_; }
   auto& retention(this auto& self) { return self.retention_; }
+  auto& holes(this auto& self) { return self.holes_; }
   auto& gaps(this auto& self) { return self.gaps_; }
   auto& snapshots(this auto& self) { return self.snapshots_; }
   auto& pending_copy(this auto& self) { return self.pending_copy_; }
@@ -200,6 +205,8 @@ class Namespace {
   void resize(InodeId file, std::uint64_t size);
   // Updates the usage of a file's directories after a change of whole(file).bytes.
   void recount(InodeId file, std::uint64_t bytes_before);
+  // At most the file's bytes count as holes.
+  void set_holes(InodeId file, std::uint64_t holes);
   // From now on gaps do not count as usage (ReplayRules::counts_offsets).
   void stop_counting_gaps();
   InodeId add(const Place& place, Inode inode, WallMs now);
@@ -224,12 +231,15 @@ class Namespace {
   Error nothing_below(InodeId id, std::string_view path) const;
   void insert(const Place& place, InodeId id, WallMs now);
   Inode* raise_ctime(InodeId id);
+  // Adds to the usage of the directories above each name of a file.
+  void add_usage(InodeId file, const Usage& more);
 
   EntryMap entries_;
   InodeTable inodes_;
   Trash trash_;
   DirectoryPolicies policies_;
   Retention retention_;
+  HoleTable holes_;
   Snapshots snapshots_;
   InodeTexts links_, xattrs_;
   UnfinishedFiles unfinished_;

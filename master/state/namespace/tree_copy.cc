@@ -155,6 +155,7 @@ InodeId copy_inode(Namespace& names, InodeId source, InodeId parent) {
   if (const std::uint64_t begin = names.retention().begin(source); begin > 0) names.retention().set_begin(copy, begin);
   names.retention().add_expired_gaps(copy, names.retention().expired_gaps(source));
   names.gaps().copy(source, copy);
+  names.holes().set(copy, names.holes().of(source));
   if (const std::string xattrs = names.xattrs().find(source); !xattrs.empty()) names.xattrs().add(copy, xattrs);
   return copy;
 }

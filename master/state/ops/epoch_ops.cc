@@ -95,6 +95,8 @@ Decision apply_op(StateUpdate& update, const AdoptChunkOp& op) {
   if (inode.ack == bus::AckMode::primary) found.lone = op.members;
   update.drop_replaced_chunk(op.inode, op.index);
   update.chunks.add(op.handle, {op.inode, op.index, inode.replicas, std::move(found), old->sealed, old->sealed_length});
+  update.chunks.set_stored(op.handle, old->stored);
+  update.note_unmeasured({op.inode, op.index, op.index + 1});
   update.scan_gaps(op.inode, op.index, op.index + 1);
   update.tables.last_handle = std::max(update.tables.last_handle, op.handle);
   return {};

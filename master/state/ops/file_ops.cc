@@ -8,6 +8,7 @@
 #include "master/state/epoch.h"
 #include "master/state/event_builder.h"
 #include "master/state/expiry/write_order.h"
+#include "master/state/holes/file_holes.h"
 #include "master/state/namespace/rules.h"
 #include "master/state/namespace/uploads.h"
 #include "master/state/state_update.h"
@@ -118,8 +119,11 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   }
   Inode* inode = update.names.change(op.inode);
   const std::uint64_t length = op.partly ? std::min(inode->size, op.size) : op.size;
-  Result<> room = check_growth(update.names, op.inode, inode->size, length);
-  if (!room) return refusal(std::move(room).error());
+  if (!update.rules().counts_holes) {
+    if (Result<> room = check_growth(update.names, op.inode, inode->size, length); !room)
+      return refusal(std::move(room).error());
+  }
+  update.prepare_extension(op.inode, length);
   update.chunks.cut(cut, rest);
   update.scan_gaps(op.inode, whole, first);
   // Readers may have seen bytes beyond the logged size, above all in a log.
@@ -137,7 +141,8 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   update.names.retention().cut(op.inode, inode->chunks);
   const std::uint64_t before = inode->size;
   if (inode->appends && length > before && !is_repeated && update.rules().marks_unpadded_cuts) inode->unpadded = true;
-  update.names.resize(op.inode, length);
+  update.resize(op.inode, length);
+  if (last && last->stored) update.note_unmeasured({op.inode, whole, first});
   if (length < before || loses_content) {
     update.note_content(op.inode, StateUpdate::Content::rewritten);
   } else if (length > before) {
@@ -238,9 +243,12 @@ Decision apply_op(StateUpdate& update, const FinishFileOp& op) {
   Result<> sense = check_attributes(op.attributes);
   if (!sense) return refusal(std::move(sense).error());
   const std::uint64_t size = std::min(op.size, update.state.size_max());
+  const Inode* begun = update.names.inode(op.inode);
+  const std::uint64_t holes = update.holes_at(op.inode, std::max(size, begun != nullptr ? begun->size : 0));
   Result<NamedInode> finished = finish_file(update.names, op.inode, op.path, size,
-                                            {op.replace, update.trash_period(op.path, op.keep)}, update.shown);
+                                            {op.replace, update.trash_period(op.path, op.keep)}, update.shown, holes);
   if (finished) {
+    if (size >= kHoleMin) update.note_unmeasured({op.inode});
     update.names.change(op.inode)->touch(update.shown);
     update.events.completed_as(op.path, op.inode);
   }
