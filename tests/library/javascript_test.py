@@ -17,7 +17,7 @@ from harness import BIN, SLOW, SOURCE, Cluster, main  # noqa: E402
 
 HERE = Path(__file__).parent / "javascript"
 PACKAGE = Path(SOURCE) / "client_cli/javascript"
-LIBRARY = Path(BIN).parent / "lib/libgfs.so.0"
+LIBRARY = Path(BIN).parent / "lib/libgfs.so.1"
 
 
 class JavaScript(unittest.TestCase):
@@ -138,8 +138,8 @@ class JavaScript(unittest.TestCase):
 
     def test_missing_library_says_what_to_install(self) -> None:
         program = 'import { Client } from "gfs"; new Client("tcp://127.0.0.1:1")'
-        errors = self.run_program("--input-type=module", "-e", program, code=1, GFS_LIBRARY="/none/libgfs.so.0")[1]
-        self.assertRegex(errors, r"/none/libgfs\.so\.0.*Install the Debian package gfs")
+        errors = self.run_program("--input-type=module", "-e", program, code=1, GFS_LIBRARY="/none/libgfs.so.1")[1]
+        self.assertRegex(errors, r"/none/libgfs\.so\.1.*Install the Debian package gfs")
 
     def test_types(self) -> None:
         self.install("typescript@7", "@types/node@26")

@@ -66,7 +66,7 @@ def setUpModule():
     install()
     cluster = Cluster().format_and_start()
     unittest.addModuleCleanup(cluster.close)
-    os.environ.update(GFS_LIBRARY=str(LIBRARY / "libgfs.so.0"), GFS_MASTER=cluster.address)
+    os.environ.update(GFS_LIBRARY=str(LIBRARY / "libgfs.so.1"), GFS_MASTER=cluster.address)
     site.addsitedir(str(next((work / "env/lib").glob("python*/site-packages"))))
     import gfs
     client = gfs.Client()

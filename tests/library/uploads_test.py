@@ -36,7 +36,7 @@ class Uploads(ClusterTest):
         if not Path(self.work, "uploads").exists():
             library = Path(BIN, "../lib").resolve()
             self.output_of("c++", "-std=c++17", HERE / "uploads.cc", "-o", "uploads", f"-I{SOURCE}/client_cli/c",
-                           library / "libgfs.so.0", f"-Wl,-rpath,{library}")
+                           library / "libgfs.so.1", f"-Wl,-rpath,{library}")
         return self.output_of("./uploads", *arguments)
 
     def javascript(self, *arguments):

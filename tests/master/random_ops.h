@@ -476,6 +476,8 @@ class RandomOps {
         return TrimHeadOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
                           static_cast<std::uint32_t>(random_.below(4))};
       case 47:
+        if (state.level() >= 10 && state.index() % 2 == 0)
+          return MarkAppendOp{.inode = file(state), .kind = static_cast<bus::AppendKind>(1 + state.index() / 2 % 2)};
         return MarkAppendOp{file(state), static_cast<std::uint32_t>(state.index() % 3)};
       default:
         return SetPolicyOp{path(), random_.chance(0.5) ? bus::AckMode::primary : bus::AckMode::all};

@@ -275,8 +275,7 @@ struct LocateForAppend {
   ServerId unreachable;
   std::uint32_t first = 0;  // the lowest chunk index that the client wants
   LockHolder holder = {};
-  AppendKind append_kind =
-      AppendKind::unknown;  // unknown is for copies of logs: it is never refused, and fixes nothing
+  AppendKind append_kind = AppendKind::unknown;  // unknown, for copies of logs, is never refused and fixes nothing
   FirstBytes first_bytes = FirstBytes::unexamined;
   std::uint64_t gaps = 0;  // before chunk `first` in the original. A file that begins there gets the same offsets
   std::size_t unused_fields() const { return gaps != 0 ? 0 : append_kind == AppendKind::unknown ? 3 : 1; }

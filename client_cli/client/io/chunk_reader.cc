@@ -60,7 +60,8 @@ struct LossEvidence {
 }  // namespace
 
 Bytes zeros(std::uint64_t size) {
-  static const Bytes kZeros = Bytes::of(std::string(kFragmentMax, '\0'));
+  // Never destroyed, because clients keep running while the process exits.
+  static const Bytes& kZeros = *new Bytes(Bytes::of(std::string(kFragmentMax, '\0')));
   return size <= kFragmentMax ? kZeros.slice(0, size) : Bytes::of(std::string(size, '\0'));
 }
 

@@ -19,7 +19,7 @@ sys.path.append(str(Path(__file__).parents[1]))
 import mounts  # noqa: E402
 from harness import BIN, SOURCE, Cluster, ClusterTest, main, wait_for  # noqa: E402
 
-os.environ.setdefault("GFS_LIBRARY", str(Path(BIN).resolve().parent / "lib/libgfs.so.0"))
+os.environ.setdefault("GFS_LIBRARY", str(Path(BIN).resolve().parent / "lib/libgfs.so.1"))
 sys.path.append(f"{SOURCE}/client_cli/python")
 import gfs  # noqa: E402
 
