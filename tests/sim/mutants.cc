@@ -662,6 +662,7 @@ const std::vector<Mutant>& mutants() {
       {"undelete_ignores_limit", kMaster, "a restored file expires immediately", "-", {}, deleting},
       {"copy_loses_order", kMaster, "a fetched file displaces newer ones", "-", {}, deleting},
       {"holes_count", kMaster, "a sparse file displaces others", "-", {}, deleting},
+      {"unmeasured_holes_count", kMaster, "a new thin image displaces others", "-", {}, deleting},
       {"order_by_wall_clock", kMaster, "files are ordered by the wall clock", "-", {}, deleting},
       {"disk_trash_by_wall_clock", kClient, "a step of the clock empties a mirror's trash", "-", {}, deleting},
       {"no_pause_after_restore", kMaster, "files expire right after a restore", "-", {}, deleting},

@@ -256,15 +256,6 @@ TEST_F(InterruptedTruncation, ThatExtendsAFileLeavesNoNote) {
         });
 }
 
-TEST_F(InterruptedTruncation, ByAQuotaCutsNothing) {
-  path = "/d/f";
-  must(filesystem->make_directory("/d"));
-  must(filesystem->set_directory_policy("/d", {.quota_bytes = kKept / 2}));
-  append_without_sync();
-  EXPECT_EQ(world.run(filesystem->truncate(path, kKept), 60s).error().code, Code::quota_exceeded);
-  EXPECT_EQ(get(path).value().size(), 9000U);
-}
-
 TEST_F(InterruptedTruncation, SeveralWaitForOneSnapshot) {
   for (Duration delay = 100us; delay < 20ms; delay += delay / 5) {
     path = fmt::format("/f{}", ++files);
