@@ -232,7 +232,7 @@ struct MountStep {
     // entry, to; flags kNoReplace or kExchange. Also inode and kTemporary, for the file that it replaces.
     rename = 4,
     // inode, attributes, atime_ns. With kWritten the file has been written to from `offset` on, and grows to `size` if
-    // it is smaller. Both are addresses. An offset of SetSize::kNowhere only extends the file, within its quotas.
+    // it is smaller. Both are addresses. An offset of SetSize::kNowhere only extends the file.
     set = 5,
     // Replaces the content of `inode` by `size` bytes at `offset` of `pack`; also attributes and atime_ns.
     //   conflict: the file's pack, offset and size are no longer base_pack, base_offset and base_size
