@@ -89,13 +89,14 @@ class TwoMounts(ClusterTest):
 
     def test_a_wal_database_keeps_its_commits_if_a_write_to_its_index_fails(self):
         self.cluster.cli("mkdir", "/d")
-        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
         with closing(sqlite3.connect(f"{self.tops[0]}/d/db", isolation_level=None)) as database:
             database.executescript("pragma journal_mode = wal; create table t(n); insert into t values(1)")
             index = os.open(f"{self.tops[0]}/d/db-shm", os.O_RDWR)
             os.fsync(index)
             database.execute("insert into t values(2)")
+            self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1")
             self.assertRaises(OSError, os.pwrite, index, b"x", 100 << 20)
+            self.cluster.cli("setpolicy", "/d", "--quota-bytes", "none")
             time.sleep(0.5)  # the kernel drops its pages
         with suppress(OSError):
             os.close(index)  # this would have released SQLite's locks
@@ -104,7 +105,7 @@ class TwoMounts(ClusterTest):
 
     def test_a_mapping_does_not_go_back_to_older_bytes_after_a_failed_write(self):
         self.cluster.cli("mkdir", "/d")
-        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "3")
         path = Path(self.tops[0], "d/file")
         path.write_bytes(b"old")
         program = subprocess.run([sys.executable, "-c", FAIL_MAPPED_WRITE, path], timeout=60)
@@ -113,7 +114,7 @@ class TwoMounts(ClusterTest):
 
     def test_refused_mapped_pages_do_not_stay_in_the_cache(self):
         self.cluster.cli("mkdir", "/d")
-        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "3")
         path = Path(self.tops[0], "d/file")
         path.write_bytes(b"old")
         file = os.open(path, os.O_RDWR)
