@@ -80,7 +80,17 @@ class JavaScript(unittest.TestCase):
         self.run_program("calls.mjs")
 
     def test_links_copies_queues_and_policies(self) -> None:
-        self.assertIn("/k/never closed was not written", self.run_program("capabilities.mjs")[1])
+        self.run_program("capabilities.mjs")
+
+    def test_a_file_that_is_left_open_is_stored_unless_it_may_be_incomplete(self) -> None:
+        for how, code, is_stored in (("file", 0, True), ("stream", 0, True), ("stream and exit", 0, True),
+                                     ("status 3", 3, False), ("exception", 1, False), ("failed worker", 0, False),
+                                     ("stalled source", 0, False)):
+            with self.subTest(how):
+                self.cluster.cli("put", "-f", "-", "/left", stdin=b"old")
+                errors = self.run_program("left_open.mjs", "/left", how, code=code)[1]
+                self.assertEqual(self.cluster.cli("cat", "/left").stdout, b"new" if is_stored else b"old")
+                self.assertEqual("/left was left open, and was not stored" not in errors, is_stored, errors)
 
     def test_subscriptions_wait_through_an_outage(self) -> None:
         self.run_program("outage.mjs", str(self.cluster.master.process.pid))

@@ -388,8 +388,6 @@ class Calls(unittest.TestCase):
             self.assertEqual(client.read(self.path), b"new")
         client.open(self.path, "w")  # forgotten, as if Ctrl+C came before its `with` block
         self.assertEqual(client.read(self.path), b"new")
-        client.open(self.path, "w").write("forgotten")
-        self.assertEqual(client.read(self.path), b"forgotten")
         client.open(self.path, "w").close()
         self.assertEqual(client.read(self.path), b"")
 
@@ -487,6 +485,9 @@ class Calls(unittest.TestCase):
             (ValueError, lambda: client.watch(start="yesterday")),
             (ValueError, lambda: client.watch(kinds=[])),
             (ValueError, lambda: client.append(self.path, b"", writer="me")),
+            (ValueError, lambda: client.append(self.path, b"", writer="me", sequence=1)),
+            (ValueError, lambda: client.open(self.path, "r+", incomplete=True)),
+            (TypeError, lambda: client.open(self.path, gapless=True)),
             (ValueError, lambda: client.chmod(self.path, -1)),
             (ValueError, lambda: client.set_policy(self.path, replicas=-2)),
             (ValueError, lambda: client.set_policy(self.path, ack="some")),
@@ -589,8 +590,8 @@ class Calls(unittest.TestCase):
         dead = self.folder + "/dead"
         with client.consume(self.path, "workers", dead_letter=dead, max_tries=2, delay=0.01,
                             wait_for_file=True) as queue:
-            offset = client.append(self.path, b"poison", writer="me", sequence=1)
-            self.assertEqual(gfs.Client().append(self.path, b"poison", writer="me", sequence=1), offset)
+            offset = client.append(self.path, b"poison", writer="me", sequence=1, since=1)
+            self.assertEqual(gfs.Client().append(self.path, b"poison", writer="me", sequence=1, since=1), offset)
             attempts = []
             for _ in range(2):
                 attempts.append(next(queue))

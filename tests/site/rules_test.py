@@ -254,7 +254,7 @@ class Rules(unittest.TestCase):
 
         self.assertTrue(attempt_with_library())
         for number in range(1, 4200):
-            client.append("/d/results", b"other", writer=f"{number:032x}", sequence=1)
+            client.append("/d/results", b"other", writer=f"{number:032x}", sequence=1, since=time.time())
         client.sync_appends("/d/results")
         self.assertEqual([attempt_with_cli(), attempt_with_library()], [True, True])
         for machine in self.machines:

@@ -284,7 +284,8 @@ class RestoredPrograms(RestoreTest):
             before = [work(client, source, "/quiet", "/busy") for source in sources]
             self.assertEqual({type(offset) for pair in before for offset in pair}, {int})
             with ThreadPoolExecutor(32) as pool:
-                list(pool.map(lambda _: client.append("/busy", b"x", writer=uuid.uuid4().hex, sequence=1), range(4200)))
+                list(pool.map(lambda name: client.append("/busy", b"x", writer=name, sequence=1, since=time.time()),
+                              (uuid.uuid4().hex for _ in range(4200))))
         self.restore()
         self.cluster.master.wait_logged("restore_settled")
         self.back_up()
