@@ -125,7 +125,7 @@ TEST_F(CliAppend, ReportsFinishedWorkAlthoughStdoutIsClosed) {
   Said said = unread({"rappend", remote("log")}, "one\ntwo\n");
   EXPECT_EQ(said.code, 7) << said.err;
   EXPECT_THAT(said.err, HasSubstr("2 records are done"));
-  said = unread({"append", remote("log"), "--show-req"}, "three");
+  said = unread({"append", remote("raw"), "--show-req"}, "three");
   EXPECT_EQ(said.code, 1);
   EXPECT_THAT(said.err, HasSubstr("already made remain"));
   EXPECT_THAT(said.err, HasSubstr("req="));

@@ -18,7 +18,7 @@ class StoppedPrimary(ClusterTest):
         return self.cluster.json("chunk", "ls", FILE)[0]
 
     def test_appends_continue_without_a_stopped_primary(self):
-        self.cluster.cli("append", FILE, stdin=b"begin\n")
+        self.cluster.cli("rappend", FILE, stdin=b"begin\n")
         before = self.chunk()
         primary = next(m for m in before["members"] if m["server"] == before["primary"])
         victim = next(d for d in self.cluster.chunkservers if primary["address"] in d.arguments)
