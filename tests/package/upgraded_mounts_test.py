@@ -3,6 +3,9 @@
 scripts/campaign --only upgrade builds both sets of packages first.
 """
 
+import re
+from collections.abc import Sequence
+
 from machine import Machine
 from released_site import ReleasedSite, give_key, main, roll_back, upgrade, write
 
@@ -75,9 +78,9 @@ class Mounts(ReleasedSite):
                 gfs-mount /site site""")
         client.wait_for("all mounts", lambda: len(mounts(client)) >= len(POINTS))
 
-    def check_replaced(self, client: Machine, old: dict[str, str], listed: list[str]) -> None:
+    def check_replaced(self, client: Machine, old: dict[str, str], listed: list[str], kept: Sequence[str] = ()) -> None:
         new = processes(client)
-        self.assertEqual(new.keys() & old.keys(), set())
+        self.assertEqual(new.keys() & old.keys(), set(kept))
         self.assertEqual(sorted(new.values()), sorted(old.values()))
         self.assertEqual(mounts(client), listed)
         self.assertEqual([point for point in POINTS if (client.root / point[1:] / "below/intruder").exists()], [])
@@ -117,8 +120,10 @@ class Mounts(ReleasedSite):
         self.assertNotIn("video", (server.root / "root/complete").read_text())
 
         old = processes(client)
-        roll_back(client)
-        self.check_replaced(client, old, listed)
+        kept_running = re.findall(r"gfs-mount \(pid (\d+)\) still runs", roll_back(client))
+        self.assertEqual(len(kept_running), 1)  # the embedded cluster has been upgraded, and cannot go back
+        self.assertIn("local=", client.run("cat", f"/proc/{kept_running[0]}/cmdline"))
+        self.check_replaced(client, old, listed, kept_running)
         self.check_readable(client)
 
         old, kept = processes(client), settings(server)
