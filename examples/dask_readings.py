@@ -34,7 +34,8 @@ def write(writer: int, path: str, records: int, run: str, started: float) -> Non
     with gfs.Client() as client:
         for sequence in range(1, records + 1):
             try:
-                client.append(path, measure(writer, sequence), writer=f"{run}-{writer}", sequence=sequence, since=started)
+                client.append(path, measure(writer, sequence), writer=f"{run}-{writer}", sequence=sequence,
+                              since=started)
             except gfs.Error as error:
                 # Within an hour, this code means that an earlier attempt has stored this record and many later ones.
                 if error.code != "record_expired" or time.time() > started + 3600:

@@ -67,7 +67,7 @@ class StoppedPrimary(ClusterTest):
         self.assertNotEqual(changed["primary"], before["primary"])
         # The file has each acknowledged record once, and no other.
         lines = self.cluster.cli("records", FILE).stdout.splitlines()
-        self.assertEqual(lines, [b"record %d" % i for i in range(len(answers))])
+        self.assertEqual(lines, [b"begin"] + [b"record %d" % i for i in range(len(answers))])
         wait_for("equal replicas", lambda: self.cluster.cli("chunk", "verify", FILE, check=False).returncode == 0, 60)
         print(f"stopped -> another version seen {noticed - stopped:.2f} s, resumed {resumed - noticed:.3f} s later; "
               f"{len(answers)} records")

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from .arguments import bytes_of, number_of, text_of
 from .calls import Handle, call
 from .completions import AsyncHandle, Request, data_of, nothing, value_of
-from .files import PIECE, begin_of
+from .files import PIECE, begin_of, warn_of_exit
 from .info import Info, info_of
 from .library import Function, functions
 from .modes import APPEND, REPLACE, Mode
@@ -48,7 +48,8 @@ class AsyncFile:
 
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None,
                         trace: TracebackType | None) -> None:
-        if kind:
+        if kind and not self.closed:
+            warn_of_exit(self.name, self._mode, error)
             self.discard()
         await self.close()
 

@@ -139,7 +139,7 @@ class Handle:
         """Close the handle, and return the function's result or raise its error. If calls are still running, that is
         deferred. The caller must drop its reference."""
         self.closing = functions()[function]
-        return call(function, self.release()) if not self.left and self.process == os.getpid() else 0
+        return int(call(function, self.release())) if not self.left and self.process == os.getpid() else 0
 
     def here(self) -> "Handle":
         if self._as_parameter_ is None:

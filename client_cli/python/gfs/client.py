@@ -7,7 +7,7 @@ from typing import (TYPE_CHECKING, Any, Callable, Concatenate, Coroutine, Iterab
                     TypeVar, overload)
 
 from . import files, modes, subscriptions, transfer
-from .arguments import Path, bytes_of, number_of, path_of, text_of
+from .arguments import Path, bytes_of, path_of, text_of
 from .calls import Handle, call
 from .completions import Request, wait
 from .connection import Connection

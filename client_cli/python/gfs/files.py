@@ -49,6 +49,13 @@ def warn_of_unclosed(name: str) -> None:
                   "Close it, or use a `with` block.", RuntimeWarning, stacklevel=2)
 
 
+def warn_of_exit(name: str, mode: Mode, error: BaseException | None) -> None:
+    """The exit may come from a signal handler in the middle of the block, so the file is discarded despite status 0."""
+    if mode.how == REPLACE and isinstance(error, SystemExit) and not error.code:
+        warnings.warn(f"{name} was not stored, because the program exits inside its `with` block", RuntimeWarning,
+                      stacklevel=2)
+
+
 def closing_of(mode: Mode) -> str:
     """Return the function that closes a handle that was abandoned. It never publishes a replacement."""
     return "file_drop" if mode.how == REPLACE else "file_close"
@@ -95,7 +102,7 @@ class RawFile(io.RawIOBase):
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
                  trace: TracebackType | None) -> None:
-        self.leave(kind)
+        self.leave(error)
         self.close()
 
     def readable(self) -> bool:
@@ -205,9 +212,10 @@ class RawFile(io.RawIOBase):
         with self._lock:
             call("file_sync", self._use(True, ""))
 
-    def leave(self, with_error: type[BaseException] | None) -> None:
+    def leave(self, error: BaseException | None) -> None:
         """Called at the end of a `with` block."""
-        if with_error:
+        if error is not None and not self.closed:
+            warn_of_exit(self.name, self._mode, error)
             self.discard()
 
     def __del__(self) -> None:
@@ -288,7 +296,7 @@ class Ending:
 
     def __exit__(self: Any, kind: type[BaseException] | None, error: BaseException | None,
                  trace: TracebackType | None) -> None:
-        self.file.leave(kind)
+        self.file.leave(error)
         self.close()
 
     def close(self: Any) -> None:

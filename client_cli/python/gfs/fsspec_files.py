@@ -185,6 +185,7 @@ class GfsWriter(AbstractBufferedFile):
             return
         self.closed = True
         if failed:
+            self.raw.leave(sys.exception())
             self.discard()
         elif self.autocommit:
             self.commit()
