@@ -9,6 +9,7 @@
 #include "client_cli/c/calls.h"
 #include "client_cli/c/left_open.h"
 #include "client_cli/client/io/open_file.h"
+#include "client_cli/client/whole/checked_file.h"
 
 using namespace gfs;  // the C API is in the global namespace
 using client::Filesystem;
@@ -21,8 +22,9 @@ struct gfs_file {
   };
 
   const c::Core core;
-  std::shared_ptr<client::File> file;      // a replacement that is shortened gets a new one
-  const std::optional<c::Place> replaces;  // with GFS_REPLACE: where the file is published on close
+  std::shared_ptr<client::File> file;                       // a replacement that is shortened gets a new one
+  const std::optional<c::Place> replaces;                   // with GFS_REPLACE: where the file is published on close
+  const std::shared_ptr<client::CheckedFile> checked = {};  // if it is open only for reading; it owns `file`
 
   // Used on the client's thread. Only a replacement streams its writes, because it is invisible until it is complete.
   std::uint64_t end = 0;         // the end of the written data, including writes in flight
@@ -50,15 +52,46 @@ Task<std::uint64_t> write(std::shared_ptr<client::File> file, std::uint64_t offs
 
 std::uint64_t shown_size(const gfs_file* file) { return std::max(file->end, file->file->size()); }
 
-Task<std::uint64_t> read(std::shared_ptr<client::File> file, std::uint64_t offset, char* to, std::size_t size) {
+Task<> notice_growth(gfs_file* file) {
+  if (file->checked) co_return co_await file->checked->refresh();
+  if (!file->replaces) co_await client::notice_growth(file->file);
+}
+
+Task<std::uint64_t> current_size(gfs_file* file) {
+  if (file->checked) co_return co_await file->checked->size();
+  co_await notice_growth(file);
+  co_return shown_size(file);
+}
+
+// Reads at most kPiece bytes at an offset. A short piece is the last one.
+using ReadPiece = std::function<Task<Bytes>(std::uint64_t offset, std::size_t size)>;
+
+Task<std::uint64_t> read(ReadPiece read_piece, std::uint64_t offset, char* to, std::size_t size) {
   std::size_t done = 0;
-  while (done < size) {
-    const Bytes piece = co_await file->read(offset + done, std::min(kPiece, size - done));
-    if (piece.empty()) break;
-    std::memcpy(to + done, piece.data(), piece.size());
+  for (bool is_full = true; is_full && done < size;) {
+    const Bytes piece = co_await read_piece(offset + done, std::min(kPiece, size - done));
+    if (!piece.empty()) std::memcpy(to + done, piece.data(), piece.size());
     done += piece.size();
+    is_full = piece.size() == kPiece;
   }
   co_return done;
+}
+
+ReadPiece pieces_of(gfs_file* file) {
+  return [file](std::uint64_t offset, std::size_t size) -> Task<Bytes> {
+    if (file->checked) co_return co_await file->checked->read(offset, size);
+    if (size > file->file->size() - std::min(offset, file->file->size())) co_await notice_growth(file);
+    co_return co_await file->file->read(offset, size);
+  };
+}
+
+// For a read by path, which is confirmed once, after its last piece.
+ReadPiece pieces_of(const client::CheckedFile& source) {
+  return [&source](std::uint64_t offset, std::size_t size) -> Task<Bytes> {
+    Bytes piece = co_await source.file()->read(offset, size);
+    if (piece.size() < size) co_await source.check_end();
+    co_return piece;
+  };
 }
 
 // Serializes the calls on a replacement. Other files do not stream, so their calls may run concurrently.
@@ -127,7 +160,7 @@ Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t s
 Task<std::uint64_t> read_from(gfs_file* file, std::uint64_t offset, char* to, std::size_t size) {
   const Semaphore::Held turn = co_await serialize_call(file);
   co_await wait_for_writes(file);
-  co_return co_await read(file->file, offset, to, size);
+  co_return co_await read(pieces_of(file), offset, to, size);
 }
 
 Task<> sync(gfs_file* file) {
@@ -140,6 +173,7 @@ client::OpenFile& open_file(gfs_file* file) { return static_cast<client::OpenFil
 
 Task<gfs_info> describe(gfs_file* file) {
   const Semaphore::Held turn = co_await serialize_call(file);
+  co_await notice_growth(file);
   gfs_info info = c::shown(co_await open_file(file).stat());
   info.size = shown_size(file);
   if (!file->replaces) co_return info;
@@ -238,17 +272,24 @@ Task<std::shared_ptr<client::File>> open_path(Filesystem& filesystem, std::strin
 }
 
 Task<gfs_file*> open(Filesystem& filesystem, c::Core core, std::string path, int how) {
+  if (how == GFS_READ || how == GFS_READ_CLOSED || how == GFS_READ_INCOMPLETE) {
+    using client::Accept;
+    const Accept accept = how == GFS_READ ? Accept::growing : how == GFS_READ_CLOSED ? Accept::closed : Accept::any;
+    const auto checked = co_await client::CheckedFile::open(filesystem, std::move(path), accept);
+    checked->stay_open();
+    std::shared_ptr<client::File> file(checked, checked->file().get());  // so that it ends on the client's thread
+    co_return new gfs_file{std::move(core), std::move(file), std::nullopt, checked};
+  }
   if (how == GFS_APPEND) {
     gfs_file* const file = co_await open(filesystem, std::move(core), std::move(path), GFS_CREATE);
     file->appends.emplace(filesystem, file->file->info());
     co_return file;
   }
-  if (how < GFS_READ || how > GFS_REPLACE) co_await fail(Code::invalid_argument, "{} is no way to open a file", how);
+  if (how < GFS_WRITE || how > GFS_REPLACE) co_await fail(Code::invalid_argument, "{} is no way to open a file", how);
   if (how != GFS_REPLACE) {
     std::shared_ptr<client::File> file =
         co_await open_path(filesystem, std::move(path), static_cast<Filesystem::Open>(how));
-    auto* const opened = new gfs_file{std::move(core), std::move(file), std::nullopt};
-    co_return how == GFS_READ ? opened : tracked(opened);
+    co_return tracked(new gfs_file{std::move(core), std::move(file), std::nullopt});
   }
   c::Place place = co_await c::place_of(filesystem, std::move(path));
   std::shared_ptr<client::File> file = co_await filesystem.begin_file(place.path);
@@ -275,8 +316,10 @@ std::int64_t gfs_read(gfs_client* client, const char* path, std::uint64_t offset
     Result<std::string> name = c::text_of(path, "path");
     if (!name) return c::note(std::move(name).error());
     return c::number_of<std::uint64_t>(client->core, [&](Filesystem& filesystem) -> Task<std::uint64_t> {
-      std::shared_ptr<client::File> file = co_await filesystem.open(*name, Filesystem::Open::read);
-      co_return co_await read(std::move(file), offset, static_cast<char*>(to), size);
+      const std::shared_ptr<client::CheckedFile> source = co_await client::CheckedFile::open(filesystem, *name);
+      const std::uint64_t done = co_await read(pieces_of(*source), offset, static_cast<char*>(to), size);
+      co_await source->confirm();
+      co_return done;
     });
   });
 }
@@ -337,8 +380,7 @@ int gfs_file_sync(gfs_file* file) {
 
 std::int64_t gfs_file_size(gfs_file* file) {
   return c::guarded([&]() -> std::int64_t {
-    return c::number_of<std::uint64_t>(file->core,
-                                       [&](Filesystem&) -> Task<std::uint64_t> { co_return shown_size(file); });
+    return c::number_of<std::uint64_t>(file->core, [&](Filesystem&) { return current_size(file); });
   });
 }
 
@@ -377,13 +419,13 @@ int gfs_file_store_at_exit(gfs_file* file, int stores) {
 
 namespace {
 
-Task<Bytes> read(std::shared_ptr<client::File> file, std::uint64_t offset, std::size_t size) {
-  Bytes first = co_await file->read(offset, std::min(kPiece, size));
-  if (first.size() == size || offset + first.size() >= file->size()) co_return first;
-  std::string all(first.view());
-  for (Bytes more = std::move(first); !more.empty() && all.size() < size;) {
-    more = co_await file->read(offset + all.size(), std::min(kPiece, size - all.size()));
-    all += more.view();
+Task<Bytes> read(ReadPiece read_piece, std::uint64_t offset, std::size_t size) {
+  Bytes piece = co_await read_piece(offset, std::min(kPiece, size));
+  if (piece.size() < kPiece || size == kPiece) co_return piece;
+  std::string all(piece.view());
+  while (piece.size() == kPiece && all.size() < size) {
+    piece = co_await read_piece(offset + all.size(), std::min(kPiece, size - all.size()));
+    all += piece.view();
   }
   co_return Bytes::of(std::move(all));
 }
@@ -394,13 +436,14 @@ Task<c::Returned> call_client(Filesystem& filesystem, gfs_call given, c::Core co
     done.opened = co_await open(filesystem, std::move(core), std::move(path), given.how);
     co_return done;
   }
-  const auto how = given.what == GFS_CALL_READ ? Filesystem::Open::read : Filesystem::Open::create;
-  std::shared_ptr<client::File> file = co_await open_path(filesystem, path, how);
   if (given.what == GFS_CALL_READ) {
-    done.bytes = co_await read(std::move(file), given.offset, given.size);
+    const std::shared_ptr<client::CheckedFile> source = co_await client::CheckedFile::open(filesystem, path);
+    done.bytes = co_await read(pieces_of(*source), given.offset, given.size);
+    co_await source->confirm();
     done.value = static_cast<std::int64_t>(done.bytes.size());
     co_return done;
   }
+  std::shared_ptr<client::File> file = co_await open_path(filesystem, path, Filesystem::Open::create);
   done.value = static_cast<std::int64_t>(co_await write(file, given.offset, bytes.size(), c::parts_of(bytes)));
   co_await file->close();
   co_return done;
@@ -415,7 +458,7 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
     case GFS_CALL_FILE_READ: {
       const Semaphore::Held turn = co_await serialize_call(file);
       co_await wait_for_writes(file);
-      done.bytes = co_await read(file->file, given.offset, given.size);
+      done.bytes = co_await read(pieces_of(file), given.offset, given.size);
       done.value = static_cast<std::int64_t>(done.bytes.size());
       break;
     }
@@ -429,7 +472,7 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
       co_await sync(file);
       break;
     case GFS_CALL_FILE_SIZE:
-      done.value = static_cast<std::int64_t>(shown_size(file));
+      done.value = static_cast<std::int64_t>(co_await current_size(file));
       break;
     case GFS_CALL_FILE_STAT:
       done.entries.emplace_back("", co_await describe(file));

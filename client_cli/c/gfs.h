@@ -133,7 +133,8 @@ typedef enum gfs_flag {
   GFS_IGNORE_CASE = 512,     /* the patterns of a group ignore the case of ASCII letters */
   GFS_REMOVE_DONE = 1024,    /* remove a job's file once all matching groups have acknowledged that version */
   GFS_WITH_CONTENT = 2048,   /* a job's `data` is that version of its file. Above 256 MiB, the attempt fails */
-  GFS_LIVE = 4096            /* also deliver events that are not in the log, such as "file.grown" after each append */
+  GFS_LIVE = 4096,           /* also deliver events that are not in the log, such as "file.grown" after each append */
+  GFS_INCOMPLETE = 65536     /* also copy files that their writers have not closed, as they are */
 } gfs_flag;
 
 /* ---- Namespace */
@@ -192,7 +193,10 @@ GFS_API int gfs_utime(gfs_client* client, const char* path, int64_t mtime_ns);
 
 /* ---- File data. Reads and writes return the number of bytes, which is less than `size` only at the end of the
  * file. An offset is the number of bytes before it. A read or write before gfs_info.begin fails with
- * GFS_NOT_KEPT, so start there to read all that a log still has. */
+ * GFS_NOT_KEPT, so start there to read all that a log still has.
+ *
+ * A read gives bytes of one version of the file. It fails with GFS_CONFLICT if the file is being rewritten, or is
+ * overwritten or truncated meanwhile. After a power cut, it fails with GFS_UNAVAILABLE instead of ending early. */
 GFS_API int64_t gfs_read(gfs_client* client, const char* path, uint64_t offset, void* to, size_t size);
 /* Writes at `offset`, and creates the file if it is missing. Returns when the data is synced to disk on all
  * replicas. */
@@ -220,7 +224,9 @@ GFS_API int gfs_put_many(gfs_client* client, const gfs_item* items, size_t count
  * copy itself. If it is an existing directory, the contents of a source directory are merged into it. Each file appears
  * atomically, with its mode, its modification time and, for root, its owner. A source that is a link is followed, links
  * inside a tree are copied as links, and special files are skipped. A failure does not stop the other entries, and the
- * call returns the first error. `totals` may be NULL. Flags: GFS_NO_REPLACE, GFS_UPDATE, GFS_DELETE. */
+ * call returns the first error. `totals` may be NULL. Flags: GFS_NO_REPLACE, GFS_UPDATE, GFS_DELETE and, for a source in
+ * the cluster, GFS_INCOMPLETE. Without it, a file that is not closed, or that changes during the copy other than by
+ * appends, fails with GFS_CONFLICT and replaces nothing. */
 typedef struct gfs_totals {
   uint64_t files; /* the files and links that were copied */
   uint64_t bytes;
@@ -235,16 +241,21 @@ GFS_API int gfs_download(gfs_client* client, const char* source, const char* loc
 GFS_API int gfs_copy(gfs_client* client, const char* source, const char* target, int flags, gfs_totals* totals);
 
 /* ---- Open files. Use a handle for repeated reads or writes. It refers to the file itself, even after a rename. It
- * shows the file as it was when it was opened, plus the changes made through this handle. */
+ * notices when the file grows. With GFS_READ and GFS_READ_CLOSED, its calls fail with GFS_CONFLICT once the file has been
+ * overwritten or truncated; open it again. */
 typedef enum gfs_how {
   GFS_READ = 0,
-  GFS_WRITE = 1,      /* read and write an existing file */
-  GFS_CREATE = 2,     /* read and write; create the file if it is missing */
-  GFS_CREATE_NEW = 3, /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
-  GFS_REPLACE = 4,    /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
-  GFS_APPEND = 7      /* read, and write with gfs_file_append(); create the file if it is missing */
+  GFS_WRITE = 1,          /* read and write an existing file */
+  GFS_CREATE = 2,         /* read and write; create the file if it is missing */
+  GFS_CREATE_NEW = 3,     /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
+  GFS_REPLACE = 4,        /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
+  GFS_APPEND = 7,         /* read, and write with gfs_file_append(); create the file if it is missing */
+  GFS_READ_CLOSED = 8,    /* GFS_READ, which also refuses a new or extended file that its writer has not closed */
+  GFS_READ_INCOMPLETE = 9 /* read the file in any state, like a local file; the reads may mix versions */
 } gfs_how;
 GFS_API gfs_file* gfs_file_open(gfs_client* client, const char* path, int how);
+/* If a server that may have more of the file is down, a read gives the synced bytes, and a read that starts behind them
+ * fails with GFS_UNAVAILABLE. So only a result of 0 proves that the file has ended. */
 GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t size);
 /* Returns when all replicas have the data; call gfs_file_sync() to make it durable. With GFS_REPLACE, a large write may
  * still be in progress on return, and a later call reports its failure. */
@@ -256,6 +267,7 @@ GFS_API int64_t gfs_file_append(gfs_file* file, const void* from, size_t size);
 /* Returns gfs_info.begin as of the open, where a read of the whole file starts. It never waits. */
 GFS_API int64_t gfs_file_begin(const gfs_file* file);
 GFS_API int gfs_file_sync(gfs_file* file);
+/* Asks the cluster for the current size. */
 GFS_API int64_t gfs_file_size(gfs_file* file);
 /* Like fstat(), describes the open file. The size is that of gfs_file_size(). */
 GFS_API int gfs_file_stat(gfs_file* file, gfs_info* info);

@@ -10,6 +10,7 @@
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/follow.h"
 #include "client_cli/client/job_feed.h"
+#include "client_cli/client/whole/checked_file.h"
 #include "client_cli/splits/split_reader.h"
 
 namespace gfs::c {
@@ -62,14 +63,20 @@ class ExistingRecords final : public RecordSource {
       co_await client::wait_for_file(filesystem_, request_.path);
       co_await open();
     }
-    const std::optional<client::Record> record = co_await reader_->next();
-    co_return record && record->offset < end_ ? of_record(*record) : end_of_stream();
+    do {
+      const std::optional<client::Record> record = co_await reader_->next();
+      if (record && record->offset < end_) co_return of_record(*record);
+      if (record) break;
+    } while (co_await source_->has_more());
+    co_await source_->confirm();
+    co_return end_of_stream();
   }
 
  private:
   Task<> open() {
-    std::shared_ptr<client::File> file = co_await filesystem_.open(request_.path, client::Filesystem::Open::read);
-    end_ = file->size();
+    source_ = co_await client::CheckedFile::open(filesystem_, request_.path);
+    std::shared_ptr<client::File> file = source_->file();
+    end_ = source_->check_end() ? file->size() : UINT64_MAX;
     co_await client::check_record_offset(file, request_.offset);
     reader_.emplace(std::move(file), request_.offset);
     reader_->on_unframed(request_.group.on_unframed);
@@ -77,6 +84,7 @@ class ExistingRecords final : public RecordSource {
 
   client::Filesystem& filesystem_;
   const StreamRequest request_;
+  std::shared_ptr<client::CheckedFile> source_;
   std::optional<client::RecordReader> reader_;
   std::uint64_t end_ = 0;
 };

@@ -3,7 +3,6 @@
 #include <set>
 
 #include "client_cli/client/filesystem_parts.h"
-#include "client_cli/client/io/lost_data.h"
 #include "client_cli/client/special_files.h"
 #include "client_cli/client/whole/version_reader.h"
 #include "client_cli/splits/split_reader.h"
@@ -171,7 +170,7 @@ class SplitPlanner {
   Task<> include_unsynced(Split::File* file, VersionReader* version) {
     const ChunkReader::End end = co_await filesystem_.parts().reader.find_end(
         file->inode, file->path, version->found().record.chunks, ChunkReader::For::reading, context_.deadline());
-    if (end.lost) co_await fail(client::lost_data_error(fmt::format("the last chunk of {} is lost", file->path)));
+    if (end.in_doubt && (end.lost || file->may_grow)) co_await fail(client::unknown_end_error(file->path, end.lost));
     bus::MountLook again{.inode = file->inode, .wants = bus::MountLook::kGaps};
     co_await version->open_now(std::move(again), VersionReader::Use::attributes);
     co_await file->check_unchanged(version->found());

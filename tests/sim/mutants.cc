@@ -900,6 +900,7 @@ const std::vector<Mutant>& mutants() {
        {},
        with_versions},
       {"open_file_is_version", kClient, "a file is read while it is being rewritten", "-", {}, with_versions},
+      {"open_file_skips_version", kClient, "an open file is read on after it was rewritten", "-", {}, with_versions},
       {"path_has_two_jobs",
        kMaster,
        "the job of a replacement does not wait for that of the replaced file",

@@ -85,6 +85,31 @@ Task<> OpenFile::adopt(ChunkReader::End end) {
   size_ = end.size;
 }
 
+Task<ChunkReader::End> OpenFile::find_end(std::uint32_t chunks) {
+  const ChunkReader::End end =
+      co_await reader_.find_end(info_.inode, info_.path, chunks, ChunkReader::For::reading, context_.deadline());
+  in_doubt_ = end.in_doubt;
+  has_lost_end_ = end.lost;
+  if (loss_stamp_ == 0) loss_stamp_ = end.loss_stamp;
+  co_return end;
+}
+
+Task<> OpenFile::measure(std::uint32_t chunks) {
+  const ChunkReader::End end = co_await find_end(chunks);
+  if (end.size <= size_) co_return;
+  // A cached layout may show a hole or a pack's part that has grown since. A new reader has none.
+  if (advanced_ != Instant() || info_.packed) context_.layouts.drop_file(info_.inode);
+  if (map_.gaps_before(end.size) != end.gaps) co_await reload_map();
+  size_ = std::max(size_, end.size);
+}
+
+Task<> OpenFile::start_over(std::uint32_t chunks) {
+  context_.layouts.drop_file(info_.inode);
+  const ChunkReader::End end = co_await find_end(chunks);
+  if (is_log_ || end.gaps > 0) co_await reload_map();
+  size_ = end.size;
+}
+
 struct OpenFile::Range {
   std::uint64_t offset = 0;
   std::string bytes;

@@ -84,6 +84,10 @@ class OpenFile final : public File {
   std::uint64_t end_address() const { return size_; }
   // Takes the size from a later result of ChunkReader::find_end().
   Task<> adopt(ChunkReader::End end);
+  // Asks the last of these many chunks where the file ends now. The size never falls.
+  Task<> measure(std::uint32_t chunks);
+  // The same for a reader of a file that has been rewritten, and so may be shorter.
+  Task<> start_over(std::uint32_t chunks);
 
   bool has_lost_end() const { return has_lost_end_; }
   For purpose() const { return purpose_; }
@@ -140,6 +144,7 @@ class OpenFile final : public File {
   // Writes to an appended file, one chunk after the other.
   Task<> write_to_log(std::uint64_t offset, Bytes bytes);
   Task<> reload_map();
+  Task<ChunkReader::End> find_end(std::uint32_t chunks);
   // The address of an offset, and how many of `size` bytes follow it without a gap in the same chunk.
   FileMap::Run run_at(std::uint64_t offset, std::uint64_t size) const;
   Result<> check_kept(std::uint64_t address) const;
@@ -192,7 +197,7 @@ class OpenFile final : public File {
   std::uint64_t written_from_ = bus::SetSize::kNowhere;  // since the last report
   std::uint64_t first_unsettled_ = UINT64_MAX;
   bool in_doubt_;
-  const bool has_lost_end_;
+  bool has_lost_end_;
   bus::Stamp loss_stamp_;  // when the size was found; 0: unknown
   UnsyncedWrites unsynced_;
   std::optional<Error> append_error_;

@@ -49,12 +49,17 @@ Task<Object> Objects::look(std::string path, Use use) {
   object.is_in_snapshot = reply.record.read_only;
   object.is_hard_linked = object.kind == Object::Kind::file && reply.record.links > 1;
   object.epoch = bus::epoch_of(reply.stamp);
-  if (use) object.content = reader;
   for (const bus::ExtendedAttribute& one : reply.xattrs) {
     if (one.name == bus::kObjectXattr) object.description = one.value;
     if (one.name == bus::kTagsXattr) object.tags = one.value;
     if (one.name == bus::kPublicXattr) object.public_key = one.value;
   }
+  if (!use) co_return object;
+  object.content = reader;
+  if (!object.appends) co_return object;
+  const std::uint64_t end = co_await reader->include_unsynced();
+  if (end > reply.record.size) object.description.clear();  // so that the ETag depends on the size
+  object.size = end - object.begin;
   co_return object;
 }
 

@@ -44,7 +44,7 @@ Task<std::uint64_t> LogShipper::read_revision() {
   const bus::MountLook ask{.inode = source_->info().inode};
   co_await version.open_now(ask, kUse);
   const bus::WriteState& writes = version.found().writes;
-  if (writes.revision != revision_ && client::is_being_rewritten(writes))
+  if (writes.revision != revision_ && client::is_about_to_change(writes))
     (void)co_await version.open(ask, kUse).outcome();
   co_return writes.revision;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/whole/version_rules.h"
 
 namespace gfs::mount {
 
@@ -71,10 +72,7 @@ Task<> FileView::measure(std::uint64_t known) {
   if (!may_grow_unseen() || connection.now() < measure_due_) co_return;
   const std::uint64_t truncations = truncations_;
   const Instant due = connection.now() + kMeasuredTime;
-  const auto attempt = [&] {
-    return connection.reader.find_end(inode_, info().path, record().chunks, client::ChunkReader::For::stat,
-                                      connection.context.deadline());
-  };
+  const auto attempt = [this] { return find_end(); };
   const auto stored = co_await connection.persist<client::ChunkReader::End>(attempt).outcome();
   if (!stored) co_await fail(as_stale(stored.error()));
   if (stored->size > record().chunks * connection.chunk_size()) co_await refresh();  // there may be a new gap
@@ -86,6 +84,22 @@ Task<> FileView::measure(std::uint64_t known) {
   forget_layouts();
 }
 
+Task<client::ChunkReader::End> FileView::find_end() {
+  using For = client::ChunkReader::For;
+  Connection& connection = services_.connection;
+  const std::string path = info().path;
+  client::ChunkReader::End end =
+      co_await connection.reader.find_end(inode_, path, record().chunks, For::stat, connection.context.deadline());
+  if (!end.in_doubt || end.lost) co_return end;
+  const bus::MountLook ask{.inode = inode_, .wants = bus::MountLook::kWriteState};
+  const bus::MountLook::Reply now = co_await connection.ask_once(ask);
+  if (!client::may_have_unsynced_end(now)) co_return end;
+  end =
+      co_await connection.reader.find_end(inode_, path, now.record.chunks, For::reading, connection.context.deadline());
+  if (end.in_doubt && !end.lost) co_await fail(client::unknown_end_error(path, false));
+  co_return end;
+}
+
 Task<bool> FileView::confirm_size(std::uint64_t known) {
   if (!may_grow_unseen() || !is_fresh()) co_return false;
   Connection& connection = services_.connection;
@@ -95,7 +109,7 @@ Task<bool> FileView::confirm_size(std::uint64_t known) {
   if (end - begin < connection.chunk_size()) {
     const Result<client::ReadResult> more =
         co_await connection.reader.read_committed(last, end - begin, 1, due).outcome();
-    if (!more || !more->bytes.empty() || more->sealed) co_return false;
+    if (!more || !more->bytes.empty() || more->sealed || more->in_doubt) co_return false;
   }
   measure_due_ = due;
   co_return true;

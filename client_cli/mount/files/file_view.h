@@ -50,7 +50,7 @@ class FileView {
   void forget_layouts();
 
   // The master learns of another client's unsynced bytes only after up to a minute. measure() asks the last chunk, if
-  // the file may have such bytes and the previous answer is older than a second.
+  // the file may have such bytes and the previous answer is older than a second. It waits while they are unavailable.
   bool may_grow_unseen() const { return record().chunks > 0 && record().pack.value == 0 && !record().read_only; }
   // It ignores an answer of up to `known`, so that this mount's own writes do not cost it the cached layouts.
   Task<> measure(std::uint64_t known = 0);
@@ -84,6 +84,8 @@ class FileView {
   };
 
   Placement placement() const;
+  // unavailable: acknowledged bytes may follow the end that is known.
+  Task<client::ChunkReader::End> find_end();
   // Reads at most `size` bytes, up to a gap or the end of a chunk.
   Task<Bytes> read_some(std::uint64_t offset, std::uint64_t size);
 

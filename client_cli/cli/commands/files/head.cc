@@ -31,7 +31,7 @@ std::size_t take(std::string_view text, Wanted& wanted) {
 }
 
 Result<> print_head(Session& session, const std::string& path, Wanted wanted) {
-  RemoteReader reader(session);
+  RemoteReader reader(session, client::Accept::any);
   Result<> opened = reader.open(path, std::nullopt);
   if (!opened) return opened;
   while (wanted.count > 0) {

@@ -2,6 +2,7 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/whole/checked_file.h"
 
 namespace gfs::cli {
 
@@ -58,11 +59,13 @@ struct Tail {
   std::shared_ptr<File> file;
   std::uint64_t at = 0;
   bool follow = false;
+  std::shared_ptr<client::CheckedFile> source = {};  // of `file`
 };
 
 Task<> begin(Tail& tail, Filesystem& filesystem) {
-  constexpr Filesystem::Open kRead = Filesystem::Open::read;
-  tail.file = co_await filesystem.open(tail.path, kRead);
+  tail.source = co_await client::CheckedFile::open(filesystem, tail.path, client::Accept::any);
+  tail.source->stay_open();
+  tail.file = tail.source->file();
   tail.at = co_await find_begin(tail.file, tail.wanted);
 }
 
@@ -72,11 +75,13 @@ Task<Bytes> next_piece(Tail& tail) {
   const std::uint64_t settled = tail.follow ? std::max(tail.at, tail.file->first_unsettled()) - tail.at : UINT64_MAX;
   const std::uint64_t size = std::min<std::uint64_t>(piece.size(), settled);
   tail.at += size;
+  if (size == 0 && !tail.follow) co_await tail.source->check_end();
   co_return piece.slice(0, size);
 }
 
 Task<> drop(Tail& tail) {
   tail.file.reset();
+  tail.source.reset();
   co_return;
 }
 
