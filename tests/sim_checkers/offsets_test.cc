@@ -95,9 +95,9 @@ TEST_F(Offsets, WritesCrossGapsAndLeaveHoles) {
   write(*file, content.size() + 2 * kChunk, 10);
   EXPECT_EQ(file->size(), content.size());
   expect_content();
-  must(file->truncate(3 * kFrame));
+  must(filesystem->truncate("/log", 3 * kFrame));
   content.resize(3 * kFrame);
-  write(*file, content.size(), 10);
+  write(*must(filesystem->open("/log", Open::write)), content.size(), 10);
   expect_content();
 }
 
