@@ -96,7 +96,8 @@ class Shell(Interface):
         return int(self._objects(done.stdout.splitlines())[0]["offset"])
 
     def truncate(self, path: str, size: int) -> None:
-        self.run(f"truncate {path} {size}")
+        has_expired = self.run(f"stat {path}")[0]["begin"] > 0
+        self.run(f"truncate {path} {size}{' --force' if has_expired else ''}")
 
     def copy(self, source: str, target: str) -> None:
         self.run(f"cp -f {source} {target}")
