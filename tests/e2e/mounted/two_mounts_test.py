@@ -246,7 +246,9 @@ class TwoMounts(ClusterTest):
             log.truncate(0)  # the writer itself may be rewriting it
             log.write(b"half")
             os.fsync(log.fileno())
-            self.assertIn(b"being written", self.cluster.cli("get", "/log", f"{self.work}/half").stderr)
+            self.assertIn(b"being rewritten", self.cluster.cli("get", "/log", f"{self.work}/half", check=False).stderr)
+            self.assertFalse(os.path.exists(f"{self.work}/half"))
+            self.assertEqual(self.cluster.cli("tail", "/log").stdout, b"half")
 
 
 if __name__ == "__main__":
