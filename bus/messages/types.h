@@ -257,6 +257,7 @@ inline bool unpack(Unpacker& in, RequestId& id) {
 MSGPACK_ADD_ENUM(gfs::bus::FileType)
 MSGPACK_ADD_ENUM(gfs::bus::SpecialFile)
 MSGPACK_ADD_ENUM(gfs::bus::AckMode)
+MSGPACK_ADD_ENUM(gfs::bus::AppendKind)
 MSGPACK_ADD_ENUM(gfs::bus::DiskState)
 
 namespace msgpack {

@@ -524,3 +524,5 @@ struct FindChunk {
 };
 
 }  // namespace gfs::bus
+
+MSGPACK_ADD_ENUM(gfs::bus::LocateForAppend::FirstBytes)
