@@ -156,7 +156,7 @@ class LeftOpen(WithPath):
                                      'threading.Thread(target=write, daemon=True).start(); written.wait()'),
                          (0, b"old"))
         self.assertIn("it may be incomplete", self.errors)
-        self.assertEqual(self.python('with client.open(path, "w") as file: file.write("half"); sys.exit()'), (0, b"old"))
+        self.assertEqual(self.python('with client.open(path, "w") as file: file.write("x"); sys.exit()'), (0, b"old"))
         self.assertIn("exits inside its `with` block", self.errors)
 
     def test_the_exit_of_a_child_stores_nothing(self):
