@@ -39,9 +39,9 @@ def files_in(directory: pathlib.Path) -> dict[str, bytes]:
     return {}
 
 
-def download(machine: Machine, path: str) -> pathlib.Path:
+def download(machine: Machine, path: str, check: bool = True) -> pathlib.Path:
     shutil.rmtree(machine.root / "root/got", ignore_errors=True)
-    machine.run("gfs-cli", "get", "-r", path, "/root/got")
+    machine.run("gfs-cli", "get", "-r", path, "/root/got", check=check)
     return machine.root / "root/got"
 
 
@@ -210,7 +210,8 @@ class Upgrade(ReleasedSite):
         before = placement()
         upgrade(pi1)
         upgrade(pi2)
-        self.wait_for_progress(pi1, pi2)
+        # Writes to a chunk with only one upgraded replica wait for the third machine. New files work.
+        pi1.run("gfs-cli", "--timeout", "2min", "put", "/etc/os-release", "/meanwhile")
         time.sleep(30)  # longer than lost_after, repair_after and salvage_after together
         print(pi1.run("sh", "-c", "gfs-cli server ls; gfs-cli repair status | head -n 5; gfs-cli trash ls /"), end="")
         self.assertEqual(placement(), before)
@@ -253,7 +254,8 @@ class Upgrade(ReleasedSite):
             stored = download(source, "/site")
             files = files_in(stored)
             self.writers[source].check(stored / source.name)
-            target.wait_for("the mirror", lambda: files.items() <= files_in(download(target, "/copy")).items())
+            # The temporary files of a running mirror vanish during a download.
+            target.wait_for("the mirror", lambda: files.items() <= files_in(download(target, "/copy", False)).items())
             print(f"mirror of {source.name}: has all {len(files)} files{problems_of(source, MIRROR)}")
 
 
