@@ -194,6 +194,7 @@ class Upgrade(ReleasedSite):
                 printf '%s\\n' 'space_reserve = "4MiB"' 'journal_segment = "4MiB"' >>/etc/gfs/chunkserver.toml
                 printf '%s\\n' 'repair_after = "5s"' 'salvage_after = "10s"' >>/etc/gfs/master.toml""")
         self.new_site(machines, masters=3)
+        pi1.run("gfs-cli", "rebalance", "stop")  # the old version would move replicas before the upgrade
         for name, size in (("kept", 512), ("removed", 64)):
             pi1.run("sh", "-c", f"head -c {size}M /dev/urandom | gfs-cli put - /{name}")
         self.start_work(machines)
