@@ -40,7 +40,8 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.writable = !is_reader(caller);
   reply.lease = leases_.grant(ask.lease, ask.name.empty() ? found : ask.inode, limit_of(caller), executor_.now());
   if (found.value == 0) co_return reply;
-  if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, OpenInodes::kJustOpened);
+  // A mount opens the file. Another reader must not keep it from expiring.
+  if ((ask.wants & bus::MountLook::kLayout) != 0 && ask.reader == 0) open_.hold(found, OpenInodes::kJustOpened);
   // Only a mount that does not write asks the chunkservers for the size.
   if ((ask.wants & bus::MountLook::kOpenToWrite) != 0) co_await layouts_.restores().check_size(found, executor_.now());
   reply.record = record_of(state_, found);
