@@ -101,6 +101,18 @@ TEST_F(Offsets, WritesCrossGapsAndLeaveHoles) {
   expect_content();
 }
 
+TEST_F(Offsets, AnOpenFileNoticesThatTheGapsHaveMoved) {
+  append(5);
+  const auto file = must(filesystem->open("/log", Open::write));
+  must(filesystem->truncate("/log", kFrame - 100));
+  content.resize(kFrame - 100);
+  append(4);
+  const Result<Bytes> stale = world.run(file->read(2 * kFrame, 100), 60s);
+  ASSERT_FALSE(stale);
+  EXPECT_EQ(stale.error().code, Code::conflict);
+  EXPECT_EQ(must(file->read(2 * kFrame, 100)).view(), content.substr(2 * kFrame, 100));
+}
+
 TEST_F(Offsets, AnOpenFileLearnsOfLaterGapsBeforeItWrites) {
   const auto in_gap = must(filesystem->open("/log", Open::create));
   const auto behind_gap = must(filesystem->open("/log", Open::write));

@@ -224,6 +224,7 @@ Task<Written> OpenFile::read_kept(std::uint64_t address) {
 
 Task<Bytes> OpenFile::read_piece(std::uint64_t address, std::uint64_t size, Instant deadline) {
   co_await check_kept(address);
+  const std::uint64_t offset = map_.shown_size(address);
   if (!held_.content().empty()) co_await write_held();
   // Where the window has grown, each piece takes as much less of it.
   const std::uint64_t share = kReadsMax * kFragmentMax / std::max(kReadsMax, reading_.window() / kFragmentMax);
@@ -239,7 +240,14 @@ Task<Bytes> OpenFile::read_piece(std::uint64_t address, std::uint64_t size, Inst
   if (got.completion) leg.arrived(*got.completion, advanced_);
   if (reading_.is_congested()) context_.replicas.note_congestion(advanced_);
   in_doubt_ = in_doubt_ || got.in_doubt;
-  const std::uint64_t end = map_.shown_size(address) + got.bytes.size();
+  // A log that was truncated and has grown again has other gaps, so these bytes have another offset.
+  const bool is_mapped = writes_in_place() || (purpose_ == For::reading && is_log_);
+  if (is_mapped && got.completion && got.gaps != address - offset) {
+    context_.layouts.drop_file(info_.inode);
+    if (writes_in_place()) co_await start_over(info_.chunks);
+    co_await no_longer_has(offset);
+  }
+  const std::uint64_t end = offset + got.bytes.size();
   // No server knows of a write that is on its way to the end of a chunk.
   if (got.unsettled > 0 || (got.filled > 0 && info_.incomplete))
     first_unsettled_ = std::min(first_unsettled_, end - got.filled - got.unsettled);

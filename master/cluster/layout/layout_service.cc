@@ -386,6 +386,14 @@ Task<> LayoutService::before_truncation(InodeId file, bus::Truncate ask) {
 Task<bus::FileInfo> LayoutService::after_truncation(bus::FileInfo info) {
   const Inode* file = state_.names().inode(info.inode);
   if (file == nullptr || !file->appends) co_return info;
+  // The answer to a repeated request may come from a checkpoint, which stores only the size.
+  if (!info.appends) {
+    const bus::FileInfo now = state_.info(info.inode, {});
+    info.appends = true;
+    info.begin = now.begin;
+    info.expired_gaps = now.expired_gaps;
+    info.gaps = state_.end_address(info.inode, info.size) - info.size;
+  }
   Result<> padded = co_await pad_log(info.inode).outcome();
   if (!padded && padded.error().code != Code::not_found) {
     co_await fail(
