@@ -64,7 +64,9 @@ Task<Object> Objects::look(std::string path, Use use) {
 }
 
 Task<bus::ListObjects::Reply> Objects::list(bus::ListObjects ask) {
-  return ask_leader(parts_.context, ask, "list " + ask.top);
+  bus::ListObjects::Reply page = co_await ask_leader(parts_.context, ask, "list " + ask.top);
+  for (bus::ListObjects::Entry& entry : page.entries) entry.size -= std::min(entry.size, entry.begin);
+  co_return page;
 }
 
 std::shared_ptr<File> Objects::open(InodeId inode, std::string path, std::uint64_t size) {

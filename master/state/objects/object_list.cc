@@ -100,7 +100,7 @@ class ObjectLister {
     if (inode.appends) {
       const bus::FileInfo log = state_.info(id, {});
       begin = log.begin;
-      size = log.size - std::min(log.size, begin);
+      size = log.size;
       examined_ += inode.chunks;
     }
     bytes_ += key.size() + description.size();
