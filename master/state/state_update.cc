@@ -102,7 +102,11 @@ void StateUpdate::add_chunk(ChunkHandle handle, const Chunk& chunk) {
   const Inode& file = *names.inode(chunk.inode);
   const std::uint64_t filled = extent_of(state, chunk, file.size), holes = names.holes().of(chunk.inode);
   if (filled == 0 || !rules().counts_holes) return;
-  names.set_holes(chunk.inode, holes - std::min(holes, filled));
+  if (filled >= kHoleMin) {
+    chunks.set_stored(handle, 0);  // as a full one, it could use up a quota until it is measured
+  } else {
+    names.set_holes(chunk.inode, holes - std::min(holes, filled));
+  }
   note_unmeasured({chunk.inode, chunk.index, chunk.index + 1});
 }
 

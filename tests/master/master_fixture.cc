@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "bus/messages/cluster/written_chunks.h"
+#include "master/state/chunks/chunk.h"
+
 namespace gfs::master {
 
 namespace {

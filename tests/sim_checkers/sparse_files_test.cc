@@ -29,6 +29,10 @@ struct SparseFiles : ClusterTest {
     return must(filesystem->open(std::move(path), Filesystem::Open::create, replicas));
   }
   static Bytes data(std::uint64_t size) { return Bytes::of(std::string(size, 'x')); }
+  static Task<> write_and_close(OpenFile file, std::uint64_t offset) {
+    co_await file->write(offset, data(kBlock));
+    co_await file->close();
+  }
   // Stores the last block of each chunk.
   void write_thin(const OpenFile& file, std::uint64_t chunks) {
     for (std::uint64_t end = 1; end <= chunks; ++end) must(file->write(end * kChunk - kBlock, data(kBlock)));
@@ -59,6 +63,17 @@ TEST_F(SparseFiles, AQuotaAcceptsAThinImage) {
   write_thin(upload, 12);
   must(filesystem->finish_file(upload, "/d/upload", {}));
   EXPECT_EQ(counted(), 24 * kBlock);
+}
+
+TEST_F(SparseFiles, AQuotaAcceptsManyThinChunksAtOnce) {
+  limit(2 * kChunk);
+  std::vector<OpenFile> files;
+  std::vector<Task<>> writes;
+  for (std::uint64_t end = 1; end <= 12; ++end) {
+    files.push_back(open("/d/image"));
+    writes.push_back(write_and_close(files.back(), end * kChunk - kBlock));
+  }
+  for (const Result<>& written : must(all_of(std::move(writes)))) EXPECT_TRUE(written) << written.error().text();
 }
 
 TEST_F(SparseFiles, AQuotaStopsAWriterThatFillsHolesUntilAPunchMakesRoom) {
