@@ -24,12 +24,14 @@ class Reading:
         return done.stdout
 
 
-def read_with_cli(site: Site, writer: str) -> Reading:
+def read_with_cli(site: Site, writer: str, synced_part: bool = False) -> Reading:
+    """A database stays half-written if its writer was killed, or if a mirror has copied it while it was open."""
     reading, directory = Reading(), directory_of(writer)
+    state = ["--incomplete"] if synced_part or WRITERS[writer].kind == "database" else []
     cli = site.cluster.command("--timeout", "3s")  # the checks repeat a reading that has failed
     read = "records" if WRITERS[writer].kind == "records" else "cat"
     for name in reading.output_of([*cli, "ls", directory]).decode().splitlines():
-        reading.files[name] = reading.output_of([*cli, read, f"{directory}/{name}"])
+        reading.files[name] = reading.output_of([*cli, read, *state, f"{directory}/{name}"])
     return reading
 
 
@@ -46,7 +48,7 @@ def read_with_client(new_client: Callable[[], gfs.Client], writer: str) -> Readi
                 if kind == "records":
                     reading.files[name] = b"".join(record.data + b"\n" for record in records_in(client, path))
                 else:
-                    reading.files[name] = client.read(path)
+                    reading.files[name] = client.read(path, incomplete=kind == "database")
     except gfs.Error as error:
         reading.errors.append(str(error))
     return reading

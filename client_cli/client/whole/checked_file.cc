@@ -14,6 +14,8 @@ constexpr std::uint64_t kReadAtOnce = 16 << 20;
 
 OpenFile& opened(File& file) { return static_cast<OpenFile&>(file); }
 
+Hold hold_after(std::uint64_t read_to, const File& file) { return read_to < file.size() ? Hold::renew : Hold::end; }
+
 }  // namespace
 
 Task<std::shared_ptr<CheckedFile>> CheckedFile::open(Filesystem& filesystem, std::string path, Accept accept) {
@@ -104,7 +106,11 @@ Task<Bytes> CheckedFile::read(std::uint64_t offset, std::uint64_t size) {
   if (size == 0) co_return Bytes();
   Bytes bytes = co_await read_known(offset, size);
   const std::uint64_t end = offset + bytes.size();
-  if (!MUTANT("open_file_skips_version")) co_await look(bytes.empty() ? Hold::end : Hold::renew);
+  Result<> looked;
+  if (!MUTANT("open_file_skips_version")) looked = co_await look(hold_after(end, *file_)).outcome();
+  // The previous read has ended the hold, and a file that is gone cannot grow.
+  if (!looked && looked.error().code == Code::not_found && offset >= file_->size()) co_return bytes;
+  co_await std::move(looked);
   if (bytes.size() == size) co_return bytes;
   co_await measure();
   if (end >= file_->size()) {
@@ -112,7 +118,7 @@ Task<Bytes> CheckedFile::read(std::uint64_t offset, std::uint64_t size) {
     co_return bytes;
   }
   Bytes more = co_await read_known(end, size - bytes.size());
-  co_await look(Hold::renew);
+  co_await look(hold_after(end + more.size(), *file_));
   if (bytes.empty()) co_return more;
   co_return Bytes::of(bytes.str().append(more.view()));
 }

@@ -9,11 +9,11 @@ Result<> check_state(const bus::MountLook::Reply& file, Accept accept, std::stri
   const bool is_rewritten = file.writes.rewritten && !MUTANT("open_file_is_version");
   const bool is_open = file.writes.being_written && !file.record.appends && !file.record.read_only;
   if (accept == Accept::any || !(is_rewritten || (is_open && accept == Accept::closed))) return {};
-  return fail(Error{
-      .code = Code::conflict,
-      .message =
-          fmt::format("{} is being {}: its writer has not closed it", path, is_rewritten ? "rewritten" : "written"),
-      .advice = "wait until it is closed, or read it from a snapshot; after a crash, --incomplete reads it as it is"});
+  return fail(Error{.code = Code::conflict,
+                    .message = fmt::format("{} is being {}: its writer has not closed it", path,
+                                           is_rewritten ? "rewritten" : "written"),
+                    .advice = "wait until it is closed, or read it from a snapshot; after a crash, --incomplete reads "
+                              "it as it is, and a copy made with that option can replace it"});
 }
 
 bool is_about_to_change(const bus::WriteState& writes) {

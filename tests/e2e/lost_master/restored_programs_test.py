@@ -326,9 +326,9 @@ class RestoredPrograms(RestoreTest):
                 database.close()
         self.restore()
         wait_for("the report", lambda: b"the database /closed was restored without its journal" in self.health())
-        self.cluster.cli("--timeout", "60", "cat", "/closed")
+        self.cluster.cli("--timeout", "60", "cat", "--incomplete", "/closed")
         self.assertIn("journal_set_aside", self.cluster.master.log())
-        self.cluster.cli("get", "-r", "/", f"{self.work}/copy")
+        self.cluster.cli("get", "-r", "--incomplete", "/", f"{self.work}/copy")
         for name, rows in ("closed", 2020), ("checkpointed", 2020), ("live", 20):
             with contextlib.closing(sqlite3.connect(f"{self.work}/copy/{name}")) as database:
                 self.assertEqual(database.execute("pragma integrity_check").fetchall(), [("ok",)], name)

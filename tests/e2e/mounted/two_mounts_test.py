@@ -234,7 +234,7 @@ class TwoMounts(ClusterTest):
                 page[:] = b"a" * mmap.PAGESIZE
                 time.sleep(0.005)
                 page.flush()
-        self.assertEqual(self.cluster.cli("cat", "/mapped").stdout.count(b"b"), 0)
+        self.assertEqual(self.cluster.cli("cat", "--incomplete", "/mapped").stdout.count(b"b"), 0)
 
     def test_a_rotated_log_is_not_being_rewritten(self):
         with open(f"{self.tops[0]}/log", "ab", 0) as log:

@@ -145,7 +145,7 @@ class Features(BucketCase):
             old = self.put(key := str(size), b"x" * size)
             print(f"{self.top}/{key} 7", file=writer.stdin, flush=True)
             self.assertEqual(writer.stdout.readline(), "7\n")
-            self.cli("cp", f"{self.top}/{key}", f"{self.top}/{key}-cp")
+            self.cli("cp", "--incomplete", f"{self.top}/{key}", f"{self.top}/{key}-cp")
             self.cli("snapshot", "create", f"{self.top}/{key}", f"{self.top}/{key}-clone")
             source = {"x-amz-copy-source": f"{self.bucket}/{key}"}
             self.assertEqual(self.request("PUT", f"{key}-copy", headers=source).status, 503)
