@@ -89,6 +89,7 @@ class TwoMounts(ClusterTest):
 
     def test_a_wal_database_keeps_its_commits_if_a_write_to_its_index_fails(self):
         self.cluster.cli("mkdir", "/d")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")  # the mount now writes synchronously
         with closing(sqlite3.connect(f"{self.tops[0]}/d/db", isolation_level=None)) as database:
             database.executescript("pragma journal_mode = wal; create table t(n); insert into t values(1)")
             index = os.open(f"{self.tops[0]}/d/db-shm", os.O_RDWR)
@@ -96,7 +97,7 @@ class TwoMounts(ClusterTest):
             database.execute("insert into t values(2)")
             self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1")
             self.assertRaises(OSError, os.pwrite, index, b"x", 100 << 20)
-            self.cluster.cli("setpolicy", "/d", "--quota-bytes", "none")
+            self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
             time.sleep(0.5)  # the kernel drops its pages
         with suppress(OSError):
             os.close(index)  # this would have released SQLite's locks
