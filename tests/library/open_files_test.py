@@ -1,6 +1,7 @@
 """Append mode beside other writers, and files that a program never closes. javascript_test.py covers JavaScript."""
 
 import asyncio
+import io
 import os
 import signal
 import subprocess
@@ -12,6 +13,7 @@ from pathlib import Path
 
 from source_package import SOURCE, Cluster, gfs, main
 
+from gfs.filesystem import GfsFileSystem
 from harness import SLOW
 
 PRELUDE = """import asyncio, gfs, logging, os, signal, sys, threading
@@ -87,6 +89,11 @@ class AppendMode(WithPath):
             print("four", file=file)
         self.assertEqual(client.read(self.path), b"one\ntwo\nthree\nfour\n")
 
+    def test_a_copy_of_a_busy_log_ends(self):
+        with client.open(self.path, "ab", 0) as log:
+            log.write(b"line")
+            self.assertEqual(client.get(self.path, log), 4)
+
     def test_a_file_takes_one_kind(self):
         client.append(self.path, b"job")
         with self.assertRaisesRegex(gfs.InvalidArgument, "holds records"), client.open(self.path, "a") as file:
@@ -143,6 +150,21 @@ class LeftOpen(WithPath):
     def test_a_lost_file_appears_at_once_if_it_replaces_nothing(self):
         client.open(self.path, "w").write("new")
         self.assertEqual(client.read(self.path), b"new")
+
+    def test_a_wrapper_that_dies_leaves_the_decision_to_the_program(self):
+        for open_file in client.open, GfsFileSystem().open:
+            client.put(self.path, b"old")
+            with self.assertRaises(ZeroDivisionError), open_file(self.path, "wb") as file:
+                io.TextIOWrapper(file).write("half")
+                1 / 0
+            self.assertEqual(client.read(self.path), b"old")
+            with open_file(self.path, "wb") as file:
+                io.TextIOWrapper(file).write("block")
+            self.assertEqual(client.read(self.path), b"block")
+            file = open_file(self.path, "wb")
+            io.TextIOWrapper(file).write("closed")
+            file.close()
+            self.assertEqual(client.read(self.path), b"closed")
 
     def test_the_newest_content_stays(self):
         self.assertEqual(self.python('for text in "123": client.open(path, "w").write(text)'), (0, b"3"))

@@ -333,7 +333,7 @@ TEST_F(LostChunks, APowerCutWhileALogIsExtendedLeavesAHole) {
     cut_power();
     const Result<std::string> before = get("/f");
     ASSERT_TRUE(before) << before.error().text();
-    const auto log = must(filesystem->open_appender("/f"));
+    const auto log = must(filesystem->open_appender("/f", {.kind = client::AppendKind::records}));
     EXPECT_EQ(must(log->append(Bytes::of("x"))).offset, before->size());
     must(log->close());
   }

@@ -84,12 +84,10 @@ export class File {
       throw new RangeError(`${this.path} has ${all} bytes, more than a Buffer holds: read it in parts or as a stream`);
     return this.#readAll(offset, Buffer.allocUnsafeSlow(all));
   }
-  // If the end of the file is in doubt, the read after a short one says so.
   async #readPiece(offset, size) {
     const { data, value } = await this.#call("fileRead", { offset, size });
-    if (value === 0 || value === size) return data ?? Buffer.alloc(0);
-    const more = await this.#readPiece(offset + value, size - value);
-    return more.length === 0 ? data : Buffer.concat([data, more]);
+    if (value > 0 && value < size && !this.closed) await this.size(); // fails if the end is in doubt
+    return data ?? Buffer.alloc(0);
   }
   async #readAll(offset, to) {
     let begun = 0;

@@ -69,13 +69,10 @@ class AsyncFile:
         """Read `size` bytes at `offset` without moving the position. Only the end of the file makes it return fewer.
         Several of these reads run concurrently."""
         self._check(self._mode.reads, "reading")
-        offset, size = number_of(offset, "offset"), number_of(size, "size")
-        data = b""
-        while len(data) < size:  # if the end is in doubt, the next read says so
-            request = Request(Function.FILE_READ, data_of, offset=offset + len(data), size=size - len(data))
-            if not (more := await self._calls.call(request)):
-                break
-            data += more
+        data = await self._calls.call(
+            Request(Function.FILE_READ, data_of, offset=number_of(offset, "offset"), size=number_of(size, "size")))
+        if 0 < len(data) < size and not self.closed:
+            await self._size()  # fails if the end is in doubt
         return data
 
     async def write(self, data: "ReadableBuffer") -> int:

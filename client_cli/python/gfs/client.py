@@ -153,11 +153,11 @@ class Client(Connection):
         get the contents as bytes."""
         if isinstance(target, transfer.Writable):
             with self.open(path, "rb", 0, incomplete=incomplete) as source:
-                return transfer.copy(source, target)
+                return transfer.copy(transfer.Existing(source), target)
         if not isinstance(target, (str, os.PathLike)):
             raise TypeError(f"{target!r} is neither a local path nor a file object")
         with self._open_to_copy(path, incomplete) as source:
-            return transfer.save(source, target)
+            return transfer.save(transfer.Existing(source), target)
 
     def _open_to_copy(self, path: Path, incomplete: bool) -> files.RawFile:
         return files.RawFile(self._use(), path_of(path), modes.mode_of_copy(incomplete), "rb")
@@ -196,7 +196,8 @@ class Client(Connection):
             that holds the records of append() raises InvalidArgument.
         r+  Reads and writes an existing file.
 
-        In modes x, a and r+, data is visible to other clients after flush(), and durable after sync() or close().
+        In modes x, a and r+, added data is visible to other clients after flush(), and durable after sync() or close().
+        After an overwrite in mode r+, their reads fail until close().
         A text file with buffering=1 is flushed after each line. An open file stays the same file if it is renamed.
         """
         found = modes.mode_of(mode, incomplete)

@@ -45,8 +45,9 @@ def begin_of(handle: Handle) -> int:
 
 
 def warn_of_unclosed(name: str) -> None:
-    warnings.warn(f"{name} was not closed, so it replaces the existing file only if the program exits with status 0. "
-                  "Close it, or use a `with` block.", RuntimeWarning, stacklevel=2)
+    warnings.warn(f"{name} was not closed, so it replaces the existing file only if the program exits with status 0, "
+                  "and never in a worker of multiprocessing. Close it, or use a `with` block.", RuntimeWarning,
+                  stacklevel=2)
 
 
 def warn_of_exit(name: str, mode: Mode, error: BaseException | None) -> None:
@@ -86,11 +87,14 @@ class RawFile(io.RawIOBase):
         self._discarded = False
         self._abandoned = False  # a finalizer is closing it
         self._needs_close = False
+        self._wrapper_died = False
+        self._undecided: Handle | None = None  # of a replacement that only the finalizer of a wrapper has closed
         self._appends: list[Append] = []  # the parts of a write that has raised an exception
         self._at = 0
         self.name = text_of(path)
         self.mode = shown_mode
         self._handle = Handle(closing_of(mode)).open("file_open", client, path, mode.how)
+        self._handle.closing = functions()["file_leave"]  # in a cycle, the handle may be finalized first
         self._at = self._size(self._handle) if mode.how == APPEND else begin_of(self._handle)
 
     def __repr__(self) -> str:
@@ -126,10 +130,9 @@ class RawFile(io.RawIOBase):
         with self._lock:
             handle = self._use(self._mode.reads, "reading")
             size = self._limit(handle, number_of(offset, "offset"), number_of(size, "size"))
-            data = more = fetch(handle, offset, size)
-            while more and len(data) < size:  # if the end is in doubt, the next read says so
-                more = fetch(handle, offset + len(data), size - len(data))
-                data += more
+            data = fetch(handle, offset, size)
+            if 0 < len(data) < size:
+                self._size(handle)  # fails if the end is in doubt
             return data
 
     def _limit(self, handle: Handle, offset: int, size: int | None) -> int:
@@ -214,30 +217,32 @@ class RawFile(io.RawIOBase):
 
     def leave(self, error: BaseException | None) -> None:
         """Called at the end of a `with` block."""
-        if error is not None and not self.closed:
+        if error is not None and (self._undecided or not self.closed):
             warn_of_exit(self.name, self._mode, error)
             self.discard()
 
     def __del__(self) -> None:
         self.abandon()
-        super().__del__()
+        with contextlib.suppress(AttributeError, OSError):  # libgfs reports the error at the exit
+            self.close()
 
     def abandon(self) -> None:
         """Make the next close() count as that of a finalizer, which cannot tell whether the program has failed."""
         self._abandoned = True
 
     def _dealloc_warn(self, _: object) -> None:
-        """The finalizers of the io module call this before they close the file that they wrap."""
-        self.abandon()
+        """The finalizers of the io module call this before they close the file that they wrap. The program may
+        still have this file, and decide by its own close() or by the end of its `with` block."""
+        self._wrapper_died = True
 
     def is_left_open(self) -> bool:
         """Return whether a close() that comes now is not the program's own."""
-        return self._abandoned or (sys.is_finalizing() and not self._needs_close)
+        return self._abandoned or self._wrapper_died or (sys.is_finalizing() and not self._needs_close)
 
     def require_close(self) -> None:
         """In mode "w", let only close() publish the file, and not the end of the program."""
         self._needs_close = True
-        if handle := self._handle:
+        if handle := self._handle or self._undecided:
             call("file_store_at_exit", handle, 0, waits=False)
 
     def discard(self) -> None:
@@ -246,22 +251,23 @@ class RawFile(io.RawIOBase):
         self.require_close()
 
     def close(self) -> None:
-        if self.closed:
-            return
         try:
             with self._lock:
-                handle, self._handle = self._handle, None
-                if handle:
-                    self._end(handle)
+                handle, self._handle, self._undecided = self._handle or self._undecided, None, None
+                by_wrapper, self._wrapper_died = self._wrapper_died, False
+                if by_wrapper and self._mode.how == REPLACE and not self._abandoned and not self.closed:
+                    self._undecided = handle
+                elif handle:
+                    self._end(handle, self.is_left_open() or (by_wrapper and not self.closed))
         finally:
             super().close()
 
-    def _end(self, handle: Handle) -> None:
+    def _end(self, handle: Handle, is_left_open: bool) -> None:
         if self._discarded:
             handle.close("file_drop")
             return
         handle.settle()
-        if not self.is_left_open():
+        if not is_left_open:
             handle.close("file_close")
         elif self._mode.how == REPLACE and sys.is_finalizing():
             handle.release()  # libgfs decides by the exit status
@@ -301,9 +307,11 @@ class Ending:
 
     def close(self: Any) -> None:
         """Close the file. In mode "w", the existing file is kept if any data could not be written."""
+        if self.closed:
+            self.file.close()  # the finalizer of a wrapper may have closed it
+            return
         try:
-            if not self.closed:
-                self.flush()
+            self.flush()
         except BaseException:
             if not self.file.is_left_open():  # else libgfs reports the loss
                 self.file.discard()

@@ -293,9 +293,11 @@ class GfsFileSystem(AbstractFileSystem):
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **more: Any) -> bytes:
         with self.client.open(self._strip_protocol(path), "rb", 0, incomplete=self._incomplete(more)) as file:
-            start = file.tell() if start is None else start
+            begin = file.tell()
+            start = begin if start is None else start
             if start < 0 or end is None or end < 0:
-                start, end, _step = slice(start, end).indices(file.seek(0, os.SEEK_END))
+                size = file.seek(0, os.SEEK_END)
+                start, end, _step = slice(max(size + start, begin) if start < 0 else start, end).indices(size)
             return file.pread(max(end - start, 0), start)
 
     def get_file(self, rpath: str, lpath: Any = None, callback: Any = NO_CALLBACK, outfile: Any = None,
@@ -305,11 +307,11 @@ class GfsFileSystem(AbstractFileSystem):
             super().get_file(rpath, lpath, callback=callback, outfile=outfile, **more)
             return
         with self.client._open_to_copy(self._strip_protocol(rpath), self._incomplete(more)) as raw:
-            file = self.open(rpath, "rb", **more) if more.get("compression") else raw
-            with file:
-                callback.set_size(raw.stat().size - raw.tell())
-                os.makedirs(os.path.dirname(os.path.abspath(lpath)), exist_ok=True)
-                transfer.save(file, lpath, callback.relative_update)
+            existing = transfer.Existing(raw)
+            callback.set_size(existing.left)
+            os.makedirs(os.path.dirname(os.path.abspath(lpath)), exist_ok=True)
+            with self.open(rpath, **more) if more.get("compression") else contextlib.nullcontext(existing) as source:
+                transfer.save(source, lpath, callback.relative_update)
 
     def pipe_file(self, path: str, value: "ReadableBuffer", mode: str = "overwrite", **more: Any) -> None:
         path, replace = self._strip_protocol(path), replaces(mode)
@@ -351,7 +353,8 @@ class GfsFileSystem(AbstractFileSystem):
                 self.makedirs(path2, exist_ok=True)
                 return
             with source:
-                self._store(source, source.stat().size, path2, NO_CALLBACK, "overwrite")
+                existing = transfer.Existing(source)
+                self._store(existing, existing.left, path2, NO_CALLBACK, "overwrite")
 
     def _store(self, source: Any, size: int, path: str, callback: Any, mode: str, **more: Any) -> None:
         if size <= SMALL:

@@ -132,7 +132,8 @@ class GfsWriter(AbstractBufferedFile):
 
     def _dealloc_warn(self, _: object) -> None:
         """The finalizer of an io.TextIOWrapper calls this before it closes the file."""
-        self.raw.abandon()
+        if self.autocommit:
+            self.raw._dealloc_warn(self)
 
     @property
     def loc(self) -> int:
@@ -181,7 +182,7 @@ class GfsWriter(AbstractBufferedFile):
         self.commit()
 
     def _close(self, failed: bool) -> None:
-        if self.closed:
+        if self.closed and not (self.autocommit and self.raw.closed):  # see RawFile._dealloc_warn()
             return
         self.closed = True
         if failed:

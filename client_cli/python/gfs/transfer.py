@@ -19,6 +19,21 @@ class Writable(Protocol):
     def write(self, data: bytes, /) -> object: ...
 
 
+class Existing:
+    """The bytes that a file has now. Reading until it ends could take forever while others append to it."""
+
+    def __init__(self, file: RawFile) -> None:
+        self._file = file
+        start = file.tell()
+        self.left = max(file.seek(0, os.SEEK_END) - start, 0)
+        file.seek(start)
+
+    def read(self, size: int = -1, /) -> bytes:
+        data = self._file.read(self.left if size < 0 else min(size, self.left))
+        self.left -= len(data)
+        return data
+
+
 def copy(source: Readable, target: Writable, progress: Callable[[int], object] | None = None) -> int:
     """Copy the rest of the source, and return the number of bytes."""
     copied = 0
@@ -32,7 +47,7 @@ def copy(source: Readable, target: Writable, progress: Callable[[int], object] |
     return copied
 
 
-def save(source: RawFile, path: str | os.PathLike[str], progress: Callable[[int], object] | None = None) -> int:
+def save(source: Readable, path: str | os.PathLike[str], progress: Callable[[int], object] | None = None) -> int:
     """Download to a local file, which appears only when it is complete."""
     place = os.path.realpath(path)
     if os.path.isdir(place):
