@@ -122,7 +122,7 @@ class Installed(unittest.TestCase):
             import gfs, threading
             client = gfs.Client()
             client.append("/exit", b"x")
-            streams = [client.follow("/exit", 18), client.consume("/exit", "g"), client.watch()]
+            streams = [client.follow("/exit", 17), client.consume("/exit", "g"), client.watch()]
             file = client.open("/late", "w")
             file.write("written at the exit")
             class Cycle: pass
@@ -632,7 +632,7 @@ class Calls(unittest.TestCase):
 
     def test_closing_ends_a_loop_on_another_thread(self):
         client.append(self.path, b"")
-        stream = client.follow(self.path, 1)
+        stream = client.follow(self.path, client.stat(self.path).size)
         threading.Timer(0.1, stream.close).start()
         self.assertEqual(list(stream), [])
 
@@ -658,7 +658,7 @@ class Calls(unittest.TestCase):
 
     def test_interrupt(self):
         client.append(self.path, b"")
-        stream = client.follow(self.path, 1)
+        stream = client.follow(self.path, client.stat(self.path).size)
         self.assertLess(self.interrupted(lambda: next(stream)), 2)
         self.assertLess(self.interrupted(gfs.Client("127.0.0.1:1").listdir), 2)
         self.assertEqual(client.listdir(self.folder), ["file"])
