@@ -135,7 +135,7 @@ Task<std::uint64_t> noting_failure(gfs_file* file, Task<std::uint64_t> writing) 
 Task<std::uint64_t> append_to(gfs_file* file, Bytes bytes) {
   if (!file->appends)
     co_await fail(Code::invalid_argument, "{} was not opened with GFS_APPEND", file->file->info().path);
-  if (bytes.empty()) co_return shown_size(file);
+  if (bytes.empty()) co_return co_await current_size(file);
   co_return co_await noting_failure(file, file->appends->append(std::move(bytes)));
 }
 
