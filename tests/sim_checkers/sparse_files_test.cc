@@ -13,6 +13,7 @@ struct SparseFiles : ClusterTest {
 
   SparseFiles() {
     plan.chunk_size = plan.fragment = plan.window = kChunk;
+    plan.trash = 72h;
     start(3);
     must(filesystem->make_directory("/d"));
   }
