@@ -223,6 +223,9 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread, bool only_a
     files->release(id);
   };
   std::unique_ptr<OpenFiles, decltype(undo)> unless_opened(&parts.files, undo);
+  // The master may lack acknowledged appends. Another handle's size may be a second old, and copy_file_range() ends at
+  // the kernel's size without asking for it.
+  if (!writes && found->record.appends && shared.needs_measuring()) co_await shared.file.view().measure_now();
   if (shared.file.size() > found->kernel_floor) {
     co_await parts.sizes.raise(&shared);
     co_await parts.kernel.prepare_open(found, shared.file.size(),

@@ -23,6 +23,7 @@ Change = Callable[[str, File], None]
 class Changes:
     def __init__(self, installation: Installation, comparisons: Comparisons, random: Random) -> None:
         self._client, self._interfaces, self._shell = installation.client, installation.interfaces, installation.shell
+        self._mount = installation.mount
         self._chunk, self._comparisons, self._random = installation.chunk_size, comparisons, random
         self._paths = [f"{DIRECTORY}/file-{number}" for number in range(FILES)]
         self._records: list[bytes] = []
@@ -70,11 +71,13 @@ class Changes:
         return choices
 
     def _change_while_open(self, append: Change, path: str, file: File) -> None:
-        """A file that a library has open must notice the growth, also across a new gap."""
+        """A file that a library has open must notice the growth, also across a new gap. On a mount, it must not give
+        its old size to a program that opens the file later."""
         self.note(f"open {path}")
-        with self._client.open(path, "rb", 0) as reader:
+        with self._client.open(path, "rb", 0) as reader, self._mount.open(path, "rb"):
             expect_bytes(reader.read(), file.retained)
             append(path, file)
+            expect_number("the size on the mount", self._mount.size(path), self.files[path].size)
             expect_bytes(reader.read(), self.files[path].data[file.size:])
             expect_number("the position of the open file", reader.tell(), self.files[path].size)
 

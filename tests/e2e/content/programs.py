@@ -184,19 +184,19 @@ class Mounted(Interface):
     def starts_at_begin(self, path: str) -> bool:
         return self.counts_from_begin(path)
 
-    def _open(self, path: str, mode: str) -> Any:
+    def open(self, path: str, mode: str) -> Any:
         return open(self._root + path, mode, 0)
 
     def size(self, path: str) -> int:
-        with self._open(path, "rb") as file:
+        with self.open(path, "rb") as file:
             return os.fstat(file.fileno()).st_size
 
     def read(self, path: str) -> bytes:
-        with self._open(path, "rb") as file:
+        with self.open(path, "rb") as file:
             return bytes(file.read())
 
     def read_at(self, path: str, offset: int, size: int) -> bytes:
-        with self._open(path, "rb") as file:
+        with self.open(path, "rb") as file:
             return os.pread(file.fileno(), size, offset)
 
     def put(self, path: str, data: bytes) -> None:
@@ -204,25 +204,25 @@ class Mounted(Interface):
         self.rename(f"{path}.new", path)
 
     def write_at(self, path: str, offset: int, data: bytes) -> None:
-        with self._open(path, "r+b") as file:
+        with self.open(path, "r+b") as file:
             assert os.pwrite(file.fileno(), data, offset) == len(data)
 
     def append(self, path: str, data: bytes) -> int:
-        with self._open(path, "ab") as file:
+        with self.open(path, "ab") as file:
             assert file.write(data) == len(data)
             return int(file.tell()) - len(data)
 
     def truncate(self, path: str, size: int) -> None:
-        with self._open(path, "r+b") as file:
+        with self.open(path, "r+b") as file:
             file.truncate(size)
 
     def punch(self, path: str, offset: int, size: int) -> None:
-        with self._open(path, "r+b") as file:
+        with self.open(path, "r+b") as file:
             if LIBC.fallocate(file.fileno(), PUNCH_HOLE | KEEP_SIZE, ctypes.c_int64(offset), ctypes.c_int64(size)):
                 raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), path)
 
     def copy(self, source: str, target: str) -> None:
-        with self._open(source, "rb") as original, self._open(f"{target}.new", "xb") as copy:
+        with self.open(source, "rb") as original, self.open(f"{target}.new", "xb") as copy:
             while os.copy_file_range(original.fileno(), copy.fileno(), 1 << 30):
                 pass
         self.rename(f"{target}.new", target)
