@@ -109,7 +109,6 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   if (std::optional<Decision> before = repeated(op.header); before && !members) return *std::move(before);
   if (observer_ != nullptr) observer_->before(op);
   StateUpdate update(*this, tables_, dropped_, unmeasured_, attached_);
-  if (!counted_holes && rules().counts_holes) count_all_holes(update);
   update.has_readers = op.header.readers;
   Decision decision = std::visit(
       [&](const auto& one) {
@@ -119,6 +118,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
       },
       op.body);
   if (!had_versions && rules().has_versions) upgrade_directory_groups(update);
+  if (!counted_holes && rules().counts_holes) count_all_holes(update);
   decision.index = index;
   if (!rules().counts_offsets) {
     decision.info.size += std::exchange(decision.info.gaps, 0);
