@@ -195,17 +195,23 @@ Result<> check_append_kind(const MasterState& state, InodeId file, bus::AppendKi
 Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
+  bus::AppendKind kind = update.names.inode(op.inode)->append_kind;
   if (op.kind != bus::AppendKind::unknown && update.rules().has_append_kinds) {
-    Result<> fits = check_append_kind(update.state, op.inode, update.names.inode(op.inode)->append_kind, op.kind);
+    Result<> fits = check_append_kind(update.state, op.inode, kind, op.kind);
     if (!fits) return refusal(std::move(fits).error());
-    update.names.inodes().change(op.inode)->append_kind = op.kind;
-    if (update.names.inode(op.inode)->appends) return {};  // users see no change, so the ctime stays
+    if (update.names.inode(op.inode)->appends) {
+      update.names.inodes().change(op.inode)->append_kind = op.kind;  // users see no change, so the ctime stays
+      return {};
+    }
+    kind = op.kind;
   }
   if (op.first == 0 && update.names.inode(op.inode)->unpadded) {
     update.names.inodes().change(op.inode)->unpadded = false;  // users see no change, so the ctime stays
     return {};
   }
-  update.names.change(op.inode)->appends = true;
+  Inode* const inode = update.names.change(op.inode);
+  inode->appends = true;
+  inode->append_kind = kind;
   update.scan_gaps(op.inode);
   update.drop_description(op.inode);
   const bool empty = update.chunks.end(op.inode) == 0 &&
