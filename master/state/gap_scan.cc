@@ -12,6 +12,7 @@ void scan_gaps(Namespace& names, const ChunkTable& chunks, std::uint64_t chunk_s
   chunks.walk_file(file, first, [&](std::uint32_t index, ChunkHandle handle) {
     if (index >= end) return false;
     const Chunk chunk = *chunks.find(handle);
+    if (chunk.configuration.unwritten) return true;  // readers and copies take it for a hole
     if (chunk.sealed && chunk.sealed_length < chunk_size && (index > 0 || !chunks.part(file)))
       gaps.push_back(index * chunk_size + chunk.sealed_length);
     return true;

@@ -117,6 +117,7 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
                    : apply_op(update, one);
       },
       op.body);
+  if (rules().counts_offsets) tables_.names.stop_counting_gaps();  // if the op has raised the level itself
   if (!had_versions && rules().has_versions) upgrade_directory_groups(update);
   if (!counted_holes && rules().counts_holes) count_all_holes(update);
   decision.index = index;

@@ -329,7 +329,7 @@ const std::vector<Mutant>& mutants() {
        {},
        listening},
       {"retry_with_new_id", kClient, "a repeated request gets a new id", "I08", kRepeats},
-      {"append_returns_address", kClient, "the offset of an append counts the gaps before it", "-", {}, crowded},
+      {"append_returns_address", kClient, "the offset of an append counts the gaps before it", "-", kLate, crowded},
       {"quorum_acknowledges", kServer, "the primary answers when one secondary has the bytes", "I08", kCrashes,
        restless},
       {"order_ignored", kServer, "an append is executed before earlier ones of its writer", "I14", kLate, crowded},

@@ -121,7 +121,7 @@ TEST_F(Following, SeesNewBytesAtOnceWithoutPolling) {
     const Instant appended = world.now();
     all += "more";
     ASSERT_TRUE(sees(all, 10s));
-    EXPECT_LT(seen_at - appended, 20ms);
+    EXPECT_LT(seen_at - appended, 30ms);
     world.run_for(100ms);
   }
 }

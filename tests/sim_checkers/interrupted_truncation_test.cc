@@ -167,8 +167,7 @@ TEST_F(InterruptedTruncation, IsConcludedBeforeAnAppend) {
           const auto log = must(filesystem->open_appender(path));
           must(log->append(Bytes::of("later")));
           must(log->close());
-          // The chunk that was cut stays sealed, so a gap follows it.
-          const std::string kept = before.substr(0, kKept) + std::string(kChunk - kKept, '\0');
+          const std::string kept = before.substr(0, kKept);
           const std::string left = get(path).value();
           EXPECT_TRUE(left == before + "later" || left == kept + "later") << left.size() << " bytes";
           sizes.insert(left.size());

@@ -102,9 +102,11 @@ void report(EventBuilder& events, const ReconfigureOp& op, const Decision&) {
 
 Decision apply_op(StateUpdate& update, const ActivateOp& op) {
   // A pending copy leaves out the chunks that were unwritten when it began.
-  const std::optional<Chunk> chunk = update.names.pending_copy() ? update.chunks.find(op.handle) : std::nullopt;
-  if (chunk && chunk->configuration.unwritten) update.before_change(chunk->inode);
+  const std::optional<Chunk> chunk = update.chunks.find(op.handle);
+  const bool was_unwritten = chunk && chunk->configuration.unwritten;
+  if (was_unwritten && update.names.pending_copy()) update.before_change(chunk->inode);
   update.chunks.activated(op.handle, op.version);
+  if (was_unwritten && chunk->sealed) update.scan_gaps(chunk->inode, chunk->index, chunk->index + 1);
   return {};
 }
 

@@ -69,6 +69,8 @@ void report(EventBuilder& events, const BeginEpochOp&, const Decision&) { events
 Decision apply_op(StateUpdate& update, const RestoreChunkOp& op) {
   Result<> done = update.chunks.restore(op.handle, op.from, op.version, {op.held, op.members, op.primary});
   if (!done) return refusal(std::move(done).error());
+  if (const Chunk chunk = *update.chunks.find(op.handle); chunk.sealed)
+    update.scan_gaps(chunk.inode, chunk.index, chunk.index + 1);  // it may have been unwritten
   if (!op.members.empty() || !update.state.epoch_confirmed())
     update.tables.restored.note_chosen(op.handle, op.members.empty() ? op.from : op.held);
   Decision decision;
