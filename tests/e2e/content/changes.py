@@ -41,7 +41,7 @@ class Changes:
         path = self._random.choice(self._paths)
         file = self.files.get(path)
         choices = self._choices(file) if file is not None else {
-            self._put: 1, self._append_raw: 2, self._append_records: 2}
+            self._put: 1, self._put_sparse: 1, self._append_raw: 2, self._append_records: 2}
         change, = self._random.choices(list(choices), list(choices.values()))
         if file is not None and change in (self._append_raw, self._append_records) and self._random.random() < 0.2:
             self._change_while_open(change, path, file)
@@ -131,6 +131,12 @@ class Changes:
         data = self._random.randbytes(size)
         self._through("put", path, size).put(path, data)
         self._set(path, File(data))
+
+    def _put_sparse(self, path: str, _: File) -> None:
+        self._through("put", path, 0).put(path, b"")
+        offset, data = self._random.randint(self._chunk, 3 * self._chunk), self._random.randbytes(self._append_size())
+        self._through("write_at", path, offset, len(data)).write_at(path, offset, data)
+        self._set(path, File().with_write(offset, data))
 
     def _append_raw(self, path: str, file: File) -> None:
         versions = []

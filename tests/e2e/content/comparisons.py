@@ -4,6 +4,7 @@ import contextlib
 import errno
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
+from itertools import pairwise
 from random import Random
 
 import gfs
@@ -105,7 +106,7 @@ class Comparisons:
                 expect_number("the size in the listing", listed, expected)
 
     def _whole(self, interface: Interface, path: str, file: File) -> None:
-        if file.begin and file.retained and not interface.starts_at_begin(path):
+        if file.begin and not interface.starts_at_begin(path):
             with refused("EIO"):
                 interface.read(path)
             return
@@ -164,10 +165,11 @@ class Comparisons:
 
     def _note_layout(self, path: str, file: File) -> None:
         """Counts a sample of the cases that the run has covered. Nothing else looks at chunks."""
-        chunks = self._client.chunks(path) if file.size > self._chunk_size // 2 else []
-        pairs = list(zip(chunks, chunks[1:]))
-        self.seen["gaps"] += any(second.offset - first.offset < self._chunk_size for first, second in pairs)
-        self.seen["holes"] += any(second.offset - first.offset > self._chunk_size for first, second in pairs)
+        if len(file.retained) <= self._chunk_size:
+            return
+        chunks = self._client.chunks(path)
+        self.seen["gaps"] += any(second.offset - first.offset < self._chunk_size for first, second in pairwise(chunks))
+        self.seen["holes"] += len(chunks) * self._chunk_size < len(file.retained)
 
     # ---- Events
 

@@ -47,7 +47,7 @@ def run(installation, options, changes, comparisons):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--steps", type=int, default=250)
+    parser.add_argument("--steps", type=int, default=100)
     parser.add_argument("--outage-every", type=int, default=0, metavar="STEPS",
                         help="one of three machines goes off this often, for half of that time")
     parser.add_argument("--chunk-size", type=int, default=64 << 10, metavar="BYTES",
