@@ -65,7 +65,7 @@ class StateUpdate : private NamespaceObserver {
   void resize(InodeId file, std::uint64_t size);
   // Call this before a file grows to this size without a write. The rest of its last chunk becomes a hole.
   void prepare_extension(InodeId file, std::uint64_t size);
-  // Gives a file a new chunk, which counts as full until it is measured.
+  // Gives a file a new chunk. One that lies in a hole counts as empty until it is measured.
   void add_chunk(ChunkHandle handle, const Chunk& chunk);
   // After any other change of a file's chunks. It takes time for each of them, and ignores what is not a regular file.
   void recount_holes(InodeId file);

@@ -214,9 +214,9 @@ struct LocateForRead {
     std::uint64_t truncation = 0;
     static constexpr std::uint64_t kTruncating = UINT64_MAX;
     std::uint64_t gaps = 0, expired_gaps = 0;  // as in FileInfo
+    std::uint32_t next = 0;                    // the index of the first chunk after these, or `chunks` if there is none
     std::size_t unused_fields() const { return gaps == 0 ? 2 : 0; }
-    std::uint32_t next = 0;  // the index of the first chunk after these, or `chunks` if there is none
-    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation, gaps, expired_gaps, next);
+    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation, next, gaps, expired_gaps);
   };
   InodeId inode;
   std::uint32_t first = 0;

@@ -12,6 +12,7 @@
 #include "master/cluster/layout/lost_uploads.h"
 #include "master/cluster/layout/min_length.h"
 #include "master/log/monitoring/counters.h"
+#include "master/state/holes/file_holes.h"
 #include "master/state/namespace/rules.h"
 #include "master/state/namespace/xattrs.h"
 #include "master/state/packs/pack_ranges.h"
@@ -25,6 +26,15 @@ constexpr std::uint32_t kPageMax = 256;
 constexpr int kRoundsMax = 4, kEndRoundsMax = 8;
 constexpr Duration kSealTime = 10s;
 constexpr Duration kPadAgain = 100ms;
+
+// Only chunks beyond the size count before they are measured. Those of a log are allocated one by one.
+bool is_near_quota(const MasterState& state, InodeId file, std::uint32_t index) {
+  const std::uint64_t chunks_at_once = index == 0 ? 2 : 1024;  // new files need not wait for each other
+  const Result<const Inode*> inode = state.names().file(file);
+  if (!inode || (*inode)->appends || index * state.chunk_size() < (*inode)->size) return false;
+  const std::optional<std::uint64_t> room = quota_room(state.names(), file);
+  return room && *room < unsynced_bytes(state, file) + chunks_at_once * state.chunk_size();
+}
 
 // Until the new size is logged, a reader would take such a chunk for a damaged one (min_length.cc).
 bool is_cutting_sealed_chunk(const MasterState& state, InodeId file) {
@@ -565,6 +575,9 @@ Task<bool> LayoutService::try_to_pad(InodeId file, int round, Version* failed) {
 }
 
 Task<ChunkHandle> LayoutService::allocate(InodeId file, std::uint32_t index) {
+  // A new chunk counts as full until it is measured, so the chunks of a thin image would crowd each other out.
+  Semaphore::Held turn;
+  if (is_near_quota(state_, file, index)) turn = co_await near_quota_.take(1);
   co_await layout_.holes.prepare_quota(file, index * state_.chunk_size());
   for (int round = 0; round < kRoundsMax; ++round) {
     const Inode* inode = co_await state_.names().file(file);

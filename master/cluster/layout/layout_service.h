@@ -87,6 +87,7 @@ class LayoutService {
   bus::Endpoint& endpoint_;
   bus::Keyring* const keys_;  // null: the cluster never has any
   std::function<void(ChunkHandle)> located_;
+  Semaphore near_quota_{1};  // held while a chunk is allocated that a quota may have no room for
   TaskGroup group_;
 };
 
