@@ -87,6 +87,8 @@ TEST_F(OneVersion, AHalfRewrittenFileStaysRefusedAfterACrash) {
   EXPECT_THAT(open("/f", Accept::any)->warning(), HasSubstr("mix versions"));
   ASSERT_TRUE(run(filesystem->create_snapshot("/f", "moment")));
   EXPECT_EQ(read_all("/.snapshots/moment", Accept::closed), "new old ");
+  ASSERT_TRUE(run(filesystem->create_snapshot("/.snapshots/moment", "/restored")));
+  EXPECT_EQ(read_all("/restored"), "new old ");
 }
 
 TEST_F(OneVersion, AGrowingFileIsReadableButNotClosed) {

@@ -149,6 +149,8 @@ InodeId copy_inode(Namespace& names, InodeId source, InodeId parent) {
   Inode inode = *names.inode(source);
   inode.parent = parent;
   inode.chunks = 0;
+  // No writer will ever close the copy, so readers must not take it for one that is being rewritten.
+  if (inode.incomplete && names.settles_copies()) inode.revision = 0;
   if (inode.type == FileType::directory) inode.size = 0;
   const InodeId copy = names.inodes().add(inode);
   if (inode.type == FileType::link) names.links().add(copy, names.links().find(source));
