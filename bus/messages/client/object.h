@@ -98,7 +98,7 @@ struct ListObjects {
   struct Entry {
     std::string key;
     FileVersion version;
-    std::uint64_t size = 0;  // counted from `begin`
+    std::uint64_t size = 0;  // an offset; client::Objects subtracts `begin`
     std::int64_t mtime_ms = 0;
     std::string description;
     std::uint64_t epoch = 0;  // of the master's log
