@@ -51,7 +51,7 @@ std::string encode_op(Op& op) {
   Bytes header = bus::encode(op.header);
   std::string text;
   text.reserve(kPrefix + header.size() + body.size());
-  text += static_cast<char>(op.body.index() | (op.header.level != 0 ? kNamesLevel : 0));
+  text += static_cast<char>(op.body.index() | (names_level(op.header) ? kNamesLevel : 0));
   text += static_cast<char>(header.size() & 255);
   text += static_cast<char>(header.size() >> 8);
   text += header.view();
@@ -79,7 +79,7 @@ Result<Op> decode_op(const Bytes& bytes) {
   if (!header) return fail(std::move(header));
   if (!is_known_level(header->level))
     return fail(Code::wrong_version, "log level {} is unknown: a newer program wrote it", header->level);
-  const std::size_t kind = header->level != 0 ? kind_of_op(bytes.view()) : bytes.data()[0];
+  const std::size_t kind = names_level(*header) ? kind_of_op(bytes.view()) : bytes.data()[0];
   Result<OpBody> body =
       decode_body(kind, bytes.slice(kPrefix + header_size), std::make_index_sequence<std::variant_size_v<OpBody>>());
   if (!body) return fail(std::move(body));

@@ -16,6 +16,7 @@ namespace gfs::master {
 // The level that this version writes, and the highest that it reads.
 inline constexpr std::uint32_t kLevel = 10;
 constexpr bool is_known_level(std::uint32_t level) { return level <= kLevel; }
+inline bool names_level(const OpHeader& header) { return header.level != 0; }
 
 // The lowest level that has this op. The op raises the level of its log to that.
 std::uint32_t level_of(const OpBody& body);

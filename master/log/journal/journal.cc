@@ -44,8 +44,7 @@ Task<Decision> Journal::enqueue(OpBody body, RequestId request, std::uint32_t di
   Op op{{request, digest, now(), ahead()}, std::move(body)};
   if (name_of_ && !request.client.nil()) op.header.by = name_of_(request.client);
   op.header.readers = has_readers_();
-  const bool raises_level = std::holds_alternative<SetLevelOp>(op.body) && state_.level() < kLevel;
-  if (state_.index() == 0 || raises_level) op.header.level = kLevel;
+  if (state_.index() == 0 || std::holds_alternative<SetLevelOp>(op.body)) op.header.level = kLevel;
   std::string text = encode_op(op);
   if (std::optional<Decision> settled = state_.check(op)) {
     if (index) *index = settled->index;
