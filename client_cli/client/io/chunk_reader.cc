@@ -446,7 +446,9 @@ Task<bus::LocateForRead::Reply> ChunkReader::ask_page(InodeId inode, std::uint32
       co_await context_.master.ask(std::move(ask), "locating chunks of " + path, deadline, from);
   Instant now = context_.executor.now();
   std::set<std::uint32_t> holes;
-  for (std::uint32_t i = first; i < reply.chunks && i - first < count; ++i) holes.insert(i);
+  // An expired chunk is not a hole.
+  const auto kept = static_cast<std::uint32_t>(reply.begin / context_.master.chunk_size());
+  for (std::uint32_t i = std::max(first, kept); i < reply.chunks && i - first < count; ++i) holes.insert(i);
   for (const bus::ChunkLayout& layout : reply.layout) {
     if (layout.index < first || layout.index - first >= count) continue;
     context_.layouts.put(inode, layout, LayoutCache::Use::read, question, now);
@@ -475,6 +477,8 @@ Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, st
   while (true) {
     if (!page) {
       Result<bus::LocateForRead::Reply> asked = co_await ask_page(inode, first, count, path, deadline, from).outcome();
+      // The chunk has expired, as the last one has after a truncation to `begin`. A full page may start there.
+      if (!asked && asked.error().code == Code::not_kept && std::exchange(count, kPageBack) != kPageBack) continue;
       if (!asked) {
         attempts.failed("master", asked.error());
         co_await fail(attempts.give_up(asked.error()));
