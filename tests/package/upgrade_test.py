@@ -212,9 +212,9 @@ class Upgrade(ReleasedSite):
         pi1.run("gfs-cli", "server", "maint", "pi1", "--for", "2h")
         upgrade(pi1)
         upgrade(pi2)
+        pi1.run("gfs-cli", "--timeout", "2min", "server", "maint", "pi1", "--end")
         # Writes to a chunk with only one upgraded replica wait for the third machine. New files work.
         pi1.run("gfs-cli", "--timeout", "2min", "put", "/etc/os-release", "/meanwhile")
-        pi1.run("gfs-cli", "server", "maint", "pi1", "--end")
         time.sleep(30)  # longer than lost_after, repair_after and salvage_after together
         print(pi1.run("sh", "-c", "gfs-cli server ls; gfs-cli repair status | head -n 5; gfs-cli trash ls /"), end="")
         self.assertEqual(placement(), before)
