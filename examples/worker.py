@@ -14,7 +14,6 @@ import collections
 import hashlib
 import json
 import sys
-import time
 from typing import Any
 
 import gfs
@@ -37,7 +36,6 @@ def last_result(client: gfs.Client, results: str) -> Any:
 
 def main(directory: str, results: str) -> None:
     with gfs.Client() as client:
-        started = time.time()  # a result that is missing below cannot have been stored before this time
         last = last_result(client, results) or {"sequence": 0, "position": "beginning"}
         with client.watch(directory, start=last["position"], kinds="file.complete") as events:
             # The filter does not apply to epoch.began.
@@ -45,7 +43,7 @@ def main(directory: str, results: str) -> None:
             for sequence, event in enumerate(files, last["sequence"] + 1):
                 result = {"sequence": sequence, "position": event.position, "path": event.path,
                           "sha256": process(client, event.path)}
-                client.append(results, json.dumps(result).encode(), writer="worker", sequence=sequence, since=started)
+                client.append(results, json.dumps(result).encode(), writer="worker", sequence=sequence)
 
 
 if __name__ == "__main__":

@@ -24,8 +24,9 @@ class Invalidator {
 
   // Finds the directory, and follows its events forever.
   Task<> run();
-  // Waits until the directory has been found; fails while that is impossible.
-  Task<> root_found();
+  // Waits until the directory has been found; fails while that is impossible. Returns whether the key allows
+  // changes.
+  Task<bool> root_found();
   Task<> catch_up();
 
   // As in Session::Observer.
@@ -53,6 +54,7 @@ class Invalidator {
   // State.
   std::string path_;  // follows the directory when it is renamed
   bus::EventPosition position_;
+  bool writable_ = false;
   std::optional<Error> root_error_;
   WaitList<> root_known_;
 };

@@ -76,7 +76,6 @@ Task<> Session::close() {
 }
 
 Task<Session::Applied> Session::submit(MountStep step, Duration delay, std::uint64_t epoch) {
-  if (is_reader_ && step.kind != MountStep::Kind::lock) co_await fail(Code::read_only, "the key has the role reader");
   note_activity();
   if (step.time_ns == 0) step.time_ns = connection_.time_ns();
   std::erase_if(waiting_, [](const Waiting& one) { return one.promise.abandoned(); });
@@ -200,7 +199,7 @@ Task<> Session::poll(std::uint64_t mount) {
     polls_idly_ = false;
     if (!reply && reply.error().code == Code::not_found) {
       lose_locks(0);
-      if (!is_reader_) group_.spawn(open());  // without a session, removed files do not wait for this mount
+      group_.spawn(open());  // without a session, removed files do not wait for this mount
       co_return;
     }
     if (!reply) {

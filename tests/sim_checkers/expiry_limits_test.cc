@@ -49,8 +49,7 @@ TEST_F(ExpiryLimits, AfterARestoreFilesExpireOnlyNearAQuota) {
               works(filesystem->set_directory_policy("/other", {.quota_files = 1})));
   EXPECT_FALSE(works(filesystem->make_directory("/other/a/b", true)));
   EXPECT_TRUE(clip_stays());
-  ASSERT_TRUE(put("/other/large", std::string(2000, 'l')));
-  EXPECT_FALSE(works(filesystem->create_snapshot("/other/large", "/cam/gate/large")));
+  EXPECT_FALSE(works(filesystem->truncate("/cam/gate/clip", 2000)));
   EXPECT_FALSE(clip_stays());
 }
 

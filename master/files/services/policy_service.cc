@@ -74,8 +74,7 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
     reply.effective.quota_files = reply.effective.quota_bytes = Policy::kInherit;
     reply.files = 1;
     reply.begin = names.retention().begin(id);
-    reply.expired_gaps = names.retention().expired_gaps(id);
-    reply.bytes = names.whole(id).stored();
+    reply.bytes = inode.size - reply.begin;
   } else {
     if (const Policy* own = names.policies().find(id)) reply.own = *own;
     if (const auto source = state_.work().sources().find(id); source != state_.work().sources().end()) {
@@ -85,7 +84,7 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
     const Usage below = names.usage(id);
     reply.files = below.files;
     reply.directories = below.directories;
-    reply.bytes = below.stored();
+    reply.bytes = below.bytes;
   }
   otherwise(reply.effective.replicas, defaults_.replicas);
   const bool three = reply.effective.replicas >= 3 && state_.servers().size() >= 3;

@@ -63,10 +63,9 @@ enum class PieceKind : std::uint8_t {
   undeletes = 43,
   cuts = 44,
   barred_files = 45,
-  work = 46,
-  holes = 47
+  work = 46
 };
-inline constexpr PieceKind kLastPiece = PieceKind::holes;
+inline constexpr PieceKind kLastPiece = PieceKind::work;
 
 class FrozenState {
  public:

@@ -1,10 +1,8 @@
 #include "client_cli/cli/commands/commands.h"
-#include "client_cli/cli/commands/files/incomplete_option.h"
 #include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/client/record_reader.h"
-#include "client_cli/client/whole/checked_file.h"
 #include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
@@ -21,30 +19,20 @@ struct Reading {
   Session& session;
   std::string path;
   std::uint64_t from = 0;
-  client::Accept accept = client::Accept::growing;
-  std::shared_ptr<client::CheckedFile> source = {};
-  std::shared_ptr<RecordReader> reader = {};
-  std::string warning = {};
+  std::shared_ptr<RecordReader> reader;
 };
 
 Task<std::vector<Record>> some_records(Reading& reading, Filesystem& filesystem) {
   if (!reading.reader) {
-    reading.source = co_await client::CheckedFile::open(filesystem, reading.path, reading.accept);
-    std::shared_ptr<client::File> file = reading.source->file();
-    co_await client::check_record_offset(file, reading.from);
-    reading.reader = std::make_shared<RecordReader>(std::move(file), reading.from);
+    Filesystem::Open how = Filesystem::Open::read;
+    std::shared_ptr<client::File> file = co_await filesystem.open(reading.path, how);
+    reading.reader = std::make_shared<RecordReader>(std::move(file), filesystem.chunk_size(), reading.from);
     reading.reader->on_unframed(warning_of_unframed(reading.session, reading.path));
   }
   std::vector<Record> records;
   for (std::size_t bytes = 0; bytes < kAtOnce;) {
     std::optional<Record> record = co_await reading.reader->next();
-    if (!record && !records.empty()) break;  // they are printed before an error about the end
-    if (!record) {
-      if (co_await reading.source->has_more()) continue;
-      co_await reading.source->confirm();
-      reading.warning = reading.source->warning();
-      break;
-    }
+    if (!record) break;
     bytes += record->after - record->offset;
     records.push_back(std::move(*record));
   }
@@ -53,7 +41,6 @@ Task<std::vector<Record>> some_records(Reading& reading, Filesystem& filesystem)
 
 Task<> drop(Reading& reading) {
   reading.reader.reset();
-  reading.source.reset();
   co_return;
 }
 
@@ -86,10 +73,9 @@ Result<int> run_records(Session& session, const Arguments& arguments) {
     });
     return fail(std::move(ended));  // print_all() always ends with an error
   }
-  Reading reading{session, *path, *from, accept_of(arguments)};
+  Reading reading{session, *path, *from, {}};
   Result<> done = print_all(reading, length_prefixed);
-  if (!reading.warning.empty()) session.warn(*path + " " + reading.warning);
-  if (reading.source) (void)session.run_to_end<void>([&reading](Filesystem&) { return drop(reading); });
+  if (reading.reader) (void)session.run_to_end<void>([&reading](Filesystem&) { return drop(reading); });
   if (!done) return fail(std::move(done));
   return kOk;
 }
@@ -110,8 +96,7 @@ const Command kRecords{
         "Example: records /logs/today --from 65536",
     .options = {{0, "from", "OFFSET", "start at this offset, as printed by rappend or --json"},
                 {'f', "follow", "", "keep printing new records"},
-                {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"},
-                kIncompleteOption},
+                {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_records,

@@ -70,9 +70,9 @@ struct Given {
 struct Row {
   std::string name, members, learners, expected;
   Given given;
-
-  friend void PrintTo(const Row& row, std::ostream* out) { *out << row.name; }
 };
+
+void PrintTo(const Row& row, std::ostream* out) { *out << row.name; }
 
 class Planning : public testing::TestWithParam<Row> {};
 
