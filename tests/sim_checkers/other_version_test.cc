@@ -2,6 +2,7 @@
 // version are imitated by giving them another number.
 #include <gmock/gmock.h>
 
+#include "client_cli/client/filesystem_parts.h"
 #include "tests/sim_checkers/cluster_fixture.h"
 
 namespace gfs::sim {
