@@ -401,6 +401,7 @@ void ChunkServer::Parts::serve() {
   endpoint.serve<&GrowthFeed::await>(to.feed);
   endpoint.serve<&InspectService::inspect>(to.inspections);
   endpoint.serve<&InspectService::read_positions>(to.inspections);
+  endpoint.serve<&InspectService::measure>(to.inspections);
   endpoint.serve<&InspectService::read>(to.inspections);
   endpoint.serve<&InspectService::read_orphan>(to.inspections);
   endpoint.serve<&Resync::make_equal>(to.copies);

@@ -5,6 +5,7 @@
 
 #include "base/home.h"
 #include "base/host_name.h"
+#include "base/test_chunk_size.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
 #include "bus/listen_address.h"
@@ -155,6 +156,9 @@ Result<> apply(const Options& options, Settings& settings) {
   if (settings.collect_percent > 100) {
     return fail(Code::invalid_argument, "collect_percent: {} is more than 100", settings.collect_percent);
   }
+  const Result<std::uint64_t> chunk_size = test_chunk_size_or(settings.chunk_size);
+  if (!chunk_size) return fail(Error(chunk_size.error()));
+  settings.chunk_size = *chunk_size;
   return {};
 }
 

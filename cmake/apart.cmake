@@ -41,7 +41,7 @@ endif()
 
 message(STATUS "gfs: gfs::gfs is the C library, built by ${GFS_CXX_COMPILER}. "
   "gfs_client is for applications that clang 19 compiles")
-set(library ${build}/lib/libgfs.so.0)
+set(library ${build}/lib/libgfs.so.1)
 add_custom_target(gfs_library COMMAND ${CMAKE_COMMAND} --build ${build} BYPRODUCTS ${library}
   COMMENT "Building libgfs" USES_TERMINAL VERBATIM)
 foreach(header gfs.h gfs.hpp)
@@ -49,5 +49,5 @@ foreach(header gfs.h gfs.hpp)
 endforeach()
 add_library(gfs::gfs SHARED IMPORTED GLOBAL)
 add_dependencies(gfs::gfs gfs_library)
-set_target_properties(gfs::gfs PROPERTIES IMPORTED_LOCATION ${library} IMPORTED_SONAME libgfs.so.0
+set_target_properties(gfs::gfs PROPERTIES IMPORTED_LOCATION ${library} IMPORTED_SONAME libgfs.so.1
   INTERFACE_INCLUDE_DIRECTORIES ${PROJECT_BINARY_DIR}/include)

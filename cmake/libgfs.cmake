@@ -9,10 +9,10 @@ add_library(gfs::gfs ALIAS gfs)
 target_link_libraries(gfs PRIVATE gfs_transfer)
 target_link_options(gfs PRIVATE -Wl,--version-script=${PROJECT_SOURCE_DIR}/client_cli/c/gfs.map -Wl,--no-undefined
                                 -Wl,--gc-sections -Wl,-z,nodelete)
-set_target_properties(gfs PROPERTIES SOVERSION 0 LINK_DEPENDS ${PROJECT_SOURCE_DIR}/client_cli/c/gfs.map
+set_target_properties(gfs PROPERTIES SOVERSION 1 LINK_DEPENDS ${PROJECT_SOURCE_DIR}/client_cli/c/gfs.map
                                      LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
 if(NOT GFS_LIBRARY_ONLY)  # an application installs the file alone, without links to it
-  set_target_properties(gfs PROPERTIES VERSION 0.${PROJECT_VERSION_MINOR}.${PROJECT_VERSION_PATCH})
+  set_target_properties(gfs PROPERTIES VERSION 1.${PROJECT_VERSION})
 endif()
 target_include_directories(gfs INTERFACE ${PROJECT_SOURCE_DIR}/client_cli/c)
 gfs_precompile(gfs)

@@ -32,7 +32,7 @@ Task<> write(client::Filesystem& fs, int writer) {
 
 Task<int> read(client::Filesystem& fs) {
   std::shared_ptr<client::File> file = co_await fs.open("/log", client::Filesystem::Open::read);
-  client::RecordReader records(std::move(file), fs.chunk_size());
+  client::RecordReader records(std::move(file));
   std::map<std::string, int> next;  // by writer
   while (true) {
     std::optional<client::Record> record = co_await records.next();

@@ -10,6 +10,7 @@ result is exact even if a machine fails, and Dask runs its tasks again.
 
 import argparse
 import socket
+import time
 import uuid
 
 import gfs
@@ -28,14 +29,16 @@ def measure(writer: int, sequence: int) -> bytes:
     return bytes(numpy.column_stack([numbers % SENSORS, values]).astype("<i4"))
 
 
-def write(writer: int, path: str, records: int, run: str) -> None:
+def write(writer: int, path: str, records: int, run: str, started: float) -> None:
     """Appends each record under an id, so that a second attempt of this task adds no duplicates."""
     with gfs.Client() as client:
         for sequence in range(1, records + 1):
             try:
-                client.append(path, measure(writer, sequence), writer=f"{run}-{writer}", sequence=sequence)
+                client.append(path, measure(writer, sequence), writer=f"{run}-{writer}", sequence=sequence,
+                              since=started)
             except gfs.Error as error:
-                if error.code != "record_expired":  # an earlier attempt has stored this record and many later ones
+                # Within an hour, this code means that an earlier attempt has stored this record and many later ones.
+                if error.code != "record_expired" or time.time() > started + 3600:
                     raise
         client.sync_appends(path)
 
@@ -80,7 +83,7 @@ def main() -> None:
     given = parser.parse_args()
     with Client(given.scheduler) as dask:
         if given.step == "write":
-            options = {"path": given.path, "records": given.records, "run": uuid.uuid4().hex}
+            options = {"path": given.path, "records": given.records, "run": uuid.uuid4().hex, "started": time.time()}
             dask.gather(dask.map(write, range(given.writers), retries=3, **options))
         else:
             add_up_all(dask, given.path, given.anywhere)

@@ -14,6 +14,7 @@ import collections
 import hashlib
 import json
 import sys
+import time
 from typing import Any
 
 import gfs
@@ -36,6 +37,7 @@ def last_result(client: gfs.Client, results: str) -> Any:
 
 def main(directory: str, results: str) -> None:
     with gfs.Client() as client:
+        started = time.time()  # a result that is missing below cannot have been stored before this time
         last = last_result(client, results) or {"sequence": 0, "position": "beginning"}
         with client.watch(directory, start=last["position"], kinds="file.complete") as events:
             # The filter does not apply to epoch.began.
@@ -43,7 +45,7 @@ def main(directory: str, results: str) -> None:
             for sequence, event in enumerate(files, last["sequence"] + 1):
                 result = {"sequence": sequence, "position": event.position, "path": event.path,
                           "sha256": process(client, event.path)}
-                client.append(results, json.dumps(result).encode(), writer="worker", sequence=sequence)
+                client.append(results, json.dumps(result).encode(), writer="worker", sequence=sequence, since=started)
 
 
 if __name__ == "__main__":

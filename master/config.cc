@@ -5,6 +5,7 @@
 
 #include "base/config.h"
 #include "base/home.h"
+#include "base/test_chunk_size.h"
 #include "base/text.h"
 #include "bus/address.h"
 #include "bus/host_address.h"
@@ -31,6 +32,15 @@ Result<std::uint64_t> epoch_from(const std::string& text) {
   const std::uint64_t epoch = parse_integer<std::uint64_t>(text).value_or(0);
   if (epoch >= 2 && epoch <= kEpochMax) return epoch;
   return fail(Code::invalid_argument, "--adopt-new-epoch: '{}' is not a number from 2 to {}", text, kEpochMax);
+}
+
+// Smaller chunks fill sooner, so retention checks them more often by the same factor.
+Result<> apply_test_chunk_size(Settings& settings) {
+  const Result<std::uint64_t> size = test_chunk_size_or(settings.chunk_size);
+  if (!size) return fail(Error(size.error()));
+  settings.let_go_every /= static_cast<std::int64_t>(settings.chunk_size / *size);
+  settings.chunk_size = *size;
+  return {};
 }
 
 }  // namespace
@@ -232,7 +242,7 @@ Result<> apply(const Options& options, Settings& settings) {
     return fail(Code::invalid_argument, "events_kept_for_cursors is less than events_kept");
   if (settings.shadows_max > 64)
     return fail(Code::invalid_argument, "shadows_max: {} is more than 64", settings.shadows_max);
-  return {};
+  return apply_test_chunk_size(settings);
 }
 
 }  // namespace gfs::master

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <string>
@@ -61,6 +62,8 @@ struct Event {
   std::uint64_t mount = 0;        // the session that made the change
   std::string machine;            // the name of the machine of `server`, or of a new leader
   std::string id;                 // of a live event, which has no position: no other event has the same
+  // On the wire, `size` is an address, and so is the `length` of file.let_go. These are the gaps that they count there.
+  std::uint64_t gaps = 0, expired_gaps = 0;
 
   template <class Visit>
   void fields(Visit&& visit) const {
@@ -68,25 +71,25 @@ struct Event {
   }
   template <class Packer>
   void msgpack_pack(Packer& packer) const {
-    std::uint32_t count = 0;
-    fields([&](std::string_view name, const auto& value) { count += told(name, value) ? 1 : 0; });
-    packer.pack_map(count);
-    fields([&](std::string_view name, const auto& value) {
-      if (!told(name, value)) return;
-      const auto size = static_cast<std::uint32_t>(name.size());
-      packer.pack_str(size).pack_str_body(name.data(), size);
-      packer.pack(value);
-    });
+    if (gaps == 0) return pack_fields(packer);
+    Event wire = *this;
+    wire.size += gaps;
+    wire.length += expired_gaps;
+    wire.pack_fields(packer);
   }
   template <typename Later = Unpacker>
   bool unpack_fields(Later& in) {
-    return named_fields<Later>("epoch", epoch, "index", index, "sub", sub, "kind", kind, "time_ms", time_ms, "path",
-                               path, "target", target, "inode", inode, "size", size, "handle", handle, "chunk", chunk,
-                               "version", version, "length", length, "sealed", sealed, "members", members, "primary",
-                               primary, "server", server, "address", address, "rack", rack, "replicas", replicas,
-                               "reason", reason, "by", by, "parent", parent, "target_parent", target_parent, "mount",
-                               mount, "machine", machine, "id", id)
-        .unpack(in);
+    const bool unpacked =
+        named_fields<Later>("epoch", epoch, "index", index, "sub", sub, "kind", kind, "time_ms", time_ms, "path", path,
+                            "target", target, "inode", inode, "size", size, "handle", handle, "chunk", chunk, "version",
+                            version, "length", length, "sealed", sealed, "members", members, "primary", primary,
+                            "server", server, "address", address, "rack", rack, "replicas", replicas, "reason", reason,
+                            "by", by, "parent", parent, "target_parent", target_parent, "mount", mount, "machine",
+                            machine, "id", id, "gaps", gaps, "expired_gaps", expired_gaps)
+            .unpack(in);
+    size -= std::min(size, gaps);
+    length -= std::min(length, expired_gaps);
+    return unpacked;
   }
   EventPosition position() const { return {epoch, index, sub}; }
   bool is_live() const { return index == 0; }
@@ -95,6 +98,23 @@ struct Event {
   bool operator==(const Event&) const = default;
 
  private:
+  template <class Packer>
+  void pack_fields(Packer& packer) const {
+    const auto wire_fields = [this](auto visit) {
+      each(*this, visit);
+      visit("gaps", gaps);
+      visit("expired_gaps", expired_gaps);
+    };
+    std::uint32_t count = 0;
+    wire_fields([&](std::string_view name, const auto& value) { count += told(name, value) ? 1 : 0; });
+    packer.pack_map(count);
+    wire_fields([&](std::string_view name, const auto& value) {
+      if (!told(name, value)) return;
+      const auto name_size = static_cast<std::uint32_t>(name.size());
+      packer.pack_str(name_size).pack_str_body(name.data(), name_size);
+      packer.pack(value);
+    });
+  }
   // In the order of unpack_fields().
   template <class Self, class Visit>
   static void each(Self& self, Visit& visit) {

@@ -62,6 +62,9 @@ enum class FileType : std::uint8_t { file = 1, directory = 2, link = 3 };  // li
 // A special file has the type `file` and no content, so a client that does not know this enum sees an empty file.
 enum class SpecialFile : std::uint8_t { none = 0, fifo = 1, socket = 2, character_device = 3, block_device = 4 };
 
+// What the appends to a file are. Readers of records skip raw bytes, so a file takes only the kind of its first append.
+enum class AppendKind : std::uint8_t { unknown = 0, records = 1, raw = 2 };
+
 // Names the mount that holds locks on a file, in a request to write to it. The master answers `refused` if the mount has
 // lost its locks since (mount.h).
 struct LockHolder {
@@ -107,6 +110,8 @@ struct Attributes {
   GFS_FIELDS(mode, uid, gid, mtime_ms, mtime_ns, written_ms);
 };
 
+// `size` and `begin` are offsets here, but addresses on the wire (bus/files/file_map.h), which is what clients of the
+// public protocol expect.
 struct FileInfo {
   std::string path;
   FileType type = FileType::file;
@@ -122,7 +127,7 @@ struct FileInfo {
   std::string target;               // of a link, as it was given
   bool packed = false;              // `size` is exact: the bytes are in a pack, which nobody writes to
   std::uint64_t begin = 0;          // the first byte that is kept (SetRetention)
-  bool appends = false;             // records have been appended to the file, so its chunks may end in gaps
+  bool appends = false;             // the file has been appended to
   SpecialFile special = SpecialFile::none;
   bool incomplete = false;  // a writer has changed the file, and has not closed it
   bool xattrs = false;      // it has extended attributes
@@ -130,9 +135,33 @@ struct FileInfo {
   std::int64_t written_ms = 0;
   bool size_limited = false;  // such a limit applies to the file
   bool watched = false;       // a consumer group must know of every writer, from its open to its close (ClaimFile)
-  std::size_t unused_fields() const { return watched ? 0 : size_limited ? 1 : written_ms != 0 ? 2 : 3; }
-  GFS_FIELDS(path, type, size, replicas, chunks, mtime_ms, inode, ack, mode, uid, gid, mtime_ns, target, packed, begin,
-             appends, special, incomplete, xattrs, written_ms, size_limited, watched);
+  std::uint64_t gaps = 0, expired_gaps = 0;  // all gaps before `size`, and before `begin`
+
+  std::uint64_t end_address() const { return size + gaps; }
+  std::uint64_t begin_address() const { return begin + expired_gaps; }
+
+  template <typename Packer>
+  void msgpack_pack(Packer& packer) const {
+    const std::size_t unused = gaps != 0 ? 0 : watched ? 2 : size_limited ? 3 : written_ms != 0 ? 4 : 5;
+    std::uint64_t end = end_address(), first = begin_address();
+    const_cast<FileInfo*>(this)->template wire_fields<Packer>(end, first).pack(packer, unused);
+  }
+  template <typename Later = Unpacker>
+  bool unpack_fields(Later& in) {
+    if (!wire_fields<Later>(size, begin).unpack(in) || gaps > size || expired_gaps > begin) return false;
+    size -= gaps;
+    begin -= expired_gaps;
+    return true;
+  }
+  template <typename Later>
+  auto wire_fields(std::uint64_t& end, std::uint64_t& first) {
+    return named_fields<Later>("path", path, "type", type, "size", end, "replicas", replicas, "chunks", chunks,
+                               "mtime_ms", mtime_ms, "inode", inode, "ack", ack, "mode", mode, "uid", uid, "gid", gid,
+                               "mtime_ns", mtime_ns, "target", target, "packed", packed, "begin", first, "appends",
+                               appends, "special", special, "incomplete", incomplete, "xattrs", xattrs, "written_ms",
+                               written_ms, "size_limited", size_limited, "watched", watched, "gaps", gaps,
+                               "expired_gaps", expired_gaps);
+  }
 };
 
 // A chunkserver as others reach it.
@@ -170,6 +199,8 @@ struct ChunkLayout {
   // In layouts for reading, while members are missing that may have more: the bytes that are known to be synced.
   std::int64_t synced = -1;
   std::uint64_t min_length = 0;  // a replica that is shorter has lost synced bytes; 0: the master cannot tell
+  std::uint64_t gaps = 0;        // before the chunk, which therefore starts at the offset index * chunk size - gaps
+  std::size_t unused_fields() const { return gaps == 0 ? 1 : 0; }
   void set_part(std::uint64_t begin, std::uint64_t size) {
     packed = true;
     offset = begin;
@@ -178,7 +209,7 @@ struct ChunkLayout {
   // The version to read.
   Version readable() const { return settled.value > 0 ? settled : version; }
   GFS_FIELDS(index, handle, version, members, primary, sealed, length, settled, packed, offset, ticket, loss_stamp,
-             synced, min_length);
+             synced, min_length, gaps);
 };
 
 // The state of a disk of a chunkserver; the worst one that applies.
@@ -226,6 +257,7 @@ inline bool unpack(Unpacker& in, RequestId& id) {
 MSGPACK_ADD_ENUM(gfs::bus::FileType)
 MSGPACK_ADD_ENUM(gfs::bus::SpecialFile)
 MSGPACK_ADD_ENUM(gfs::bus::AckMode)
+MSGPACK_ADD_ENUM(gfs::bus::AppendKind)
 MSGPACK_ADD_ENUM(gfs::bus::DiskState)
 
 namespace msgpack {

@@ -39,6 +39,7 @@ std::string_view op_label(std::string_view kind) {
   if (kind == "master.diagnose") return "master.status";
   if (kind == "master.copy_history" || kind == "master.view_page") return "master.overview";
   if (kind == "master.stat_inode") return "master.stat";
+  if (kind == "master.list_gaps") return "master.locate_for_read";
   if (kind == "master.truncate_inode") return "master.truncate";
   if (kind == "server.await_growth") return "chunk.length";
   if (kind == "server.probe_ports") return "server.probe_address";

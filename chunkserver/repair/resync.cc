@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/encoding/crc32c.h"
+#include "base/encoding/hash64.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/probe.h"
@@ -26,6 +28,19 @@ constexpr Duration kLookEvery = 5s;  // how long a result of endangered() is use
 constexpr Version kLastVersion{std::numeric_limits<std::uint64_t>::max()};
 
 bool may_pass(Code code) { return code == Code::deadline || code == Code::lost_link || code == Code::overloaded; }
+
+Bytes zero_bytes(std::uint64_t size) {
+  static const Bytes kZeros = Bytes::of(std::string(kFragmentMax, '\0'));
+  return kZeros.slice(0, size);
+}
+
+// The source lists its holes before its checksums, so a write may have filled one in between.
+bool is_hole(const bus::InspectChunk::Reply& source, std::uint32_t block) {
+  if (!std::ranges::binary_search(source.holes, block)) return false;
+  const Bytes zeros = zero_bytes(bytes_in_block(source.length, block));
+  return source.checksums[block] == crc32c_zeros(zeros.size()) &&
+         (source.hashes.empty() || source.hashes[block] == hash64(zeros.data(), zeros.size()));
+}
 
 // A disk that hangs must not hold up the copies to the server's other disks.
 Task<> release_if_stalled(Executor* executor, const DiskSet* disks, ChunkHandle handle, Semaphore::Held* held) {
@@ -89,8 +104,13 @@ Task<bus::MakeEqual::Reply> Resync::copy(bus::MakeEqual order, std::uint64_t rat
   bus::MakeEqual::Reply reply;
   Fetching fetching{handle, version, source, there.length, rate, begun};
   std::vector<Task<>> fetches;
-  for (const Run& run : missing(there, here, lost, ahead ? kRunMaxPaced : kRunMax))
-    fetches.push_back(fetch(&fetching, run));
+  for (const Run& run : missing(there, here, lost, ahead ? kRunMaxPaced : kRunMax)) {
+    if (run.is_hole) {
+      co_await gather_hole(handle, run, there.length);
+    } else {
+      fetches.push_back(fetch(&fetching, run));
+    }
+  }
   std::vector<Result<>> fetched = co_await all_of(std::move(fetches));
   reply.copied = fetching.copied;
   for (Result<>& one : fetched) co_await std::move(one);
@@ -124,16 +144,17 @@ Task<bus::MakeEqual::Reply> Resync::copy(bus::MakeEqual order, std::uint64_t rat
 // Blocks that replace only a part of a replica are stored twice until the copy has taken effect.
 Task<std::vector<BlockAtHand>> Resync::begin_copy(ChunkHandle handle, const bus::InspectChunk::Reply* source) {
   std::vector<BlockAtHand> here = co_await disks_.begin_copy(handle);
-  std::uint64_t bytes = 0;
-  for (const Run& run : missing(*source, here, {}, kRunMax)) bytes += std::uint64_t{run.count} * kBlockSize;
-  if (bytes < source->length) bytes *= 2;
+  std::uint64_t bytes = 0, holes = 0;
+  for (const Run& run : missing(*source, here, {}, kRunMax))
+    (run.is_hole ? holes : bytes) += std::uint64_t{run.count} * kBlockSize;
+  if (bytes + holes < source->length) bytes *= 2;
   if (co_await disks_.make_room_for_copy(handle, bytes)) here = co_await disks_.begin_copy(handle);
   co_return here;
 }
 
 Task<bus::InspectChunk::Reply> Resync::inspect(ChunkHandle handle, bus::Member source, bool verify) {
   for (int attempt = 1;; ++attempt) {
-    bus::InspectChunk ask{handle, verify, verify};
+    bus::InspectChunk ask{handle, verify, verify, true};
     bus::CallOptions options;
     options.deadline = kInspectTime;
     options.receiver = source.server;
@@ -168,10 +189,12 @@ std::vector<Resync::Run> Resync::missing(const bus::InspectChunk::Reply& source,
     BlockAtHand wanted{source.checksums[block], bytes_in_block(source.length, block), 0};
     if (block < here.size()) wanted.hash = source.hashes.empty() ? here[block].hash : source.hashes[block];
     if (block < here.size() && here[block] == wanted) continue;
-    if (!runs.empty() && runs.back().first + runs.back().count == block && runs.back().count < at_most) {
+    const bool hole = is_hole(source, block);
+    if (!runs.empty() && runs.back().first + runs.back().count == block && runs.back().is_hole == hole &&
+        runs.back().count < (hole ? kRunMax : at_most)) {
       ++runs.back().count;
     } else {
-      runs.push_back({block, 1});
+      runs.push_back({block, 1, hole});
     }
   }
   return runs;
@@ -210,6 +233,16 @@ Task<bool> Resync::endangered(ChunkHandle handle) {
     return one.member && one.state == "ok" && std::ranges::find(found->joining, one.server) == found->joining.end();
   });
   co_return found->goal > 1 && good < 2;
+}
+
+// The store gets zeros, so it checks a hole like any other block. It does not write them.
+Task<> Resync::gather_hole(ChunkHandle handle, Run run, std::uint64_t length) {
+  PROBE("a copy skipped a hole");
+  const std::uint64_t begin = std::uint64_t{run.first} * kBlockSize;
+  Bytes zeros = zero_bytes(std::min(std::uint64_t{run.count} * kBlockSize, length - begin));
+  std::vector<std::uint32_t> checksums = wire_checksums(begin, zeros);
+  co_await disks_.copy_blocks(handle, run.first, std::move(zeros), std::move(checksums), 0);
+  co_await endpoint_.executor().sleep(Duration::zero());  // clients get a turn
 }
 
 // `fetching` lives in the frame of copy(), which awaits all fetches.

@@ -3,7 +3,8 @@
 //
 //   inspect   ask the source for the checksums and hashes of its blocks, its length, seal and append records
 //   compare   find the blocks that are already here: gathered before, or our own, by the hash of their actual bytes
-//   fetch     fetch the other blocks, at most 1 MiB at a time, several in parallel, and verify each
+//   fetch     fetch the other blocks, at most 1 MiB at a time, several in parallel, and verify each; the source's
+//             holes are not fetched, and stay holes
 //   install   for a prepared version: put everything into effect at once (ChunkStore::install_copy)
 //
 // The replica that changes pulls the blocks, so the primary only names the source. A prepared source does not change.
@@ -54,6 +55,7 @@ class Resync {
   struct Run {
     std::uint32_t first = 0;
     std::uint32_t count = 0;
+    bool is_hole = false;
   };
 
   Task<bus::MakeEqual::Reply> copy(bus::MakeEqual order, std::uint64_t rate);
@@ -105,6 +107,7 @@ class Resync {
   // Whether only one good replica is left of a chunk that should have more, or the master cannot tell. Such a copy does
   // not yield to clients.
   Task<bool> endangered(ChunkHandle handle);
+  Task<> gather_hole(ChunkHandle handle, Run run, std::uint64_t length);
   Task<> fetch(Fetching* fetching, Run run);
   // An error sets `failed`, except for blocks that the source of a copy in advance cannot read (corrupt).
   Task<> transfer(Fetching* fetching, Run run);

@@ -1,5 +1,7 @@
 #include "chunkserver/replica/inspect_service.h"
 
+#include "chunkserver/store/sparse_write.h"
+
 namespace gfs::chunkserver {
 
 namespace {
@@ -22,6 +24,12 @@ Task<bus::InspectChunk::Reply> InspectService::inspect(bus::InspectChunk ask, bu
     const std::optional<ChunkInfo> after = disks_.find(ask.handle);
     reply.bad = std::move(seen.bad);
     if (before && after && same_moment(*before, *after)) reply.hashes = std::move(seen.hashes);
+  }
+  if (ask.holes) {
+    const Result<std::vector<bool>> holes = co_await disks_.store_of(ask.handle).reads().holes(ask.handle).outcome();
+    for (std::uint32_t block = 0; holes && block < holes->size(); ++block) {
+      if ((*holes)[block]) reply.holes.push_back(block);
+    }
   }
   // The rest must describe one moment. These calls do not wait once the chunk's metadata is in memory.
   std::optional<ChunkInfo> held = disks_.find(ask.handle);
@@ -62,6 +70,21 @@ Task<bus::ReadPositions::Reply> InspectService::read_positions(bus::ReadPosition
     const ChunkInfo held = disks_.find(handle).value_or(ChunkInfo());
     gate_.forget_if_reached(held);
     reply.positions.push_back({held.version, held.serial, held.length, held.returned, gate_.withholds(held)});
+  }
+  co_return reply;
+}
+
+Task<bus::MeasureChunks::Reply> InspectService::measure(bus::MeasureChunks ask, bus::Caller) {
+  if (ask.handles.size() > bus::MeasureChunks::kChunksMax)
+    co_await fail(Code::too_large, "{} chunks: at most {} at once", ask.handles.size(), bus::MeasureChunks::kChunksMax);
+  bus::MeasureChunks::Reply reply;
+  for (const ChunkHandle handle : ask.handles) {
+    bus::MeasureChunks::Replica& replica = reply.replicas.emplace_back();
+    if (!disks_.find(handle)) continue;
+    const Result<std::vector<bool>> holes = co_await disks_.store_of(handle).reads().holes(handle).outcome();
+    const std::optional<ChunkInfo> held = disks_.find(handle);
+    if (!holes || !held || held->suspect || held->damaged) continue;
+    replica = {held->version, held->length, without_holes(held->length, *holes)};
   }
   co_return reply;
 }

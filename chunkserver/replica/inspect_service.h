@@ -9,6 +9,7 @@
 #include "bus/messages/client/chunkserver.h"
 #include "bus/messages/cluster/chunk_replicas.h"
 #include "bus/messages/cluster/chunkserver_master.h"
+#include "bus/messages/cluster/written_chunks.h"
 #include "chunkserver/disks/disk_set.h"
 #include "chunkserver/replica/return_gate.h"
 
@@ -20,6 +21,7 @@ class InspectService {
 
   Task<bus::InspectChunk::Reply> inspect(bus::InspectChunk ask, bus::Caller caller);
   Task<bus::ReadPositions::Reply> read_positions(bus::ReadPositions ask, bus::Caller caller);
+  Task<bus::MeasureChunks::Reply> measure(bus::MeasureChunks ask, bus::Caller caller);
   Task<bus::ReadReplica::Reply> read(bus::ReadReplica ask, bus::Caller caller);
   Task<bus::ReadOrphan::Reply> read_orphan(bus::ReadOrphan ask, bus::Caller caller);
 

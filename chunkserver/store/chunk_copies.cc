@@ -57,14 +57,17 @@ Result<std::vector<bool>> blocks_to_install(ChunkHandle handle, const Copy& copy
   return copied;
 }
 
-// A block that was gathered before must be replaced, even by zeros.
+// A block that was gathered before must be replaced, even by a hole.
 Task<std::uint64_t> write_blocks(std::shared_ptr<Copy> copy, std::uint32_t first, Bytes bytes,
                                  std::uint32_t written_zeros) {
   for (std::uint32_t i = 0; i < blocks_of(bytes.size()); ++i) {
-    if (copy->written[first + i]) written_zeros |= 1U << i;
-    if ((written_zeros >> i & 1) != 0 || !is_zero_block(bytes, i)) copy->written.set(first + i);
+    if ((written_zeros >> i & 1) != 0 || !is_zero_block(bytes, i)) {
+      copy->written.set(first + i);
+    } else if (copy->written[first + i]) {
+      co_await copy->file->punch(std::uint64_t{first + i} * kBlockSize, bytes_in_block(bytes.size(), i));
+    }
   }
-  return write_sparsely(copy->file, std::uint64_t{first} * kBlockSize, std::move(bytes), written_zeros);
+  co_return co_await write_sparsely(copy->file, std::uint64_t{first} * kBlockSize, std::move(bytes), written_zeros);
 }
 
 }  // namespace

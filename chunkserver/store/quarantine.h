@@ -37,7 +37,7 @@ struct Quarantined {
   Lsn lsn = 0;
   WallMs since = 0;
   Garbage why = Garbage::orphan;
-  std::uint64_t bytes = 0;  // size of the data file
+  std::uint64_t bytes = 0;  // size of the data file, without its holes
 
   // The path of its files, without ".meta" or ".data".
   std::string path() const;

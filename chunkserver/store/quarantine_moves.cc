@@ -9,6 +9,7 @@
 #include "base/probe.h"
 #include "base/scope_exit.h"
 #include "chunkserver/store/chunk_use.h"
+#include "chunkserver/store/sparse_write.h"
 
 namespace gfs::chunkserver {
 
@@ -63,12 +64,13 @@ Task<> QuarantineMoves::quarantine_now(ChunkHandle handle, Version version, Vers
   chunk->leaving = true;  // no other operation gets the chunk meanwhile
   const ScopeExit left([chunk] { chunk->leaving = false; });
   core_.files.close(handle);
+  const std::uint64_t stored = co_await stored_size(&core_.disk, data_path(handle), chunk->length);
   const Quarantined entry{.handle = handle,
                           .version = chunk->version,
                           .lsn = core_.journal.last(),
                           .since = now,
                           .why = why,
-                          .bytes = chunk->length};
+                          .bytes = stored};
   std::string target = entry.path();
   if (is_full && chunk->dirty()) co_await stand_in(meta_path(handle));
   co_await put_away(handle, target);

@@ -5,6 +5,7 @@
 //   only a data file in quarantine          removed: the rest of a replica that was being unlinked
 #include "base/log.h"
 #include "chunkserver/store/recovery.h"
+#include "chunkserver/store/sparse_write.h"
 
 namespace gfs::chunkserver {
 
@@ -30,7 +31,7 @@ Task<> Recovery::read_quarantine() {
     if (held != nullptr && held->meta_lsn <= entry.lsn) {
       co_await undo_quarantine(entry, has_data);
     } else {
-      if (has_data) entry.bytes = file->second;
+      if (has_data) entry.bytes = co_await stored_size(&store_.core_.disk, entry.path() + ".data", file->second);
       if (!has_data) without_data_.push_back(entry);
       store_.core_.quarantine.add(entry);
     }
@@ -81,7 +82,8 @@ Task<> Recovery::finish_quarantine() {
     co_await store_.moves_.move(place, data, folder);
     std::shared_ptr<File> file = co_await store_.core_.disk.open(data, Disk::Mode::read);
     store_.core_.quarantine.remove(entry);
-    entry.bytes = co_await file->size();
+    const std::uint64_t size = co_await file->size();
+    entry.bytes = co_await stored_size(&store_.core_.disk, data, size);
     store_.core_.quarantine.add(entry);
   }
 }

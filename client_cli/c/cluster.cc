@@ -6,6 +6,7 @@
 #include "bus/host_address.h"
 #include "client_cli/c/calls.h"
 #include "client_cli/client/events/selection.h"
+#include "client_cli/client/io/open_file.h"
 #include "client_cli/splits/split_planner.h"
 
 using namespace gfs;  // the functions of the library have no namespace
@@ -171,6 +172,7 @@ Task<Returned> set_policy(Filesystem& filesystem, Arguments given) {
 Task<Returned> chunks(Filesystem& filesystem, Arguments given) {
   const std::shared_ptr<client::File> file = co_await filesystem.open(co_await given.path(), Filesystem::Open::read);
   const std::vector<bus::ListChunks::Chunk> all = co_await filesystem.chunks(file->info().path);
+  const client::FileMap& map = static_cast<const client::OpenFile&>(*file).map();
   Listing<gfs_chunk> out;
   for (const bus::ListChunks::Chunk& chunk : all) {
     std::vector<gfs_replica> replicas;
@@ -179,7 +181,7 @@ Task<Returned> chunks(Filesystem& filesystem, Arguments given) {
       replicas.push_back(
           {out.keep(one.server.text()), out.keep(one.address), out.keep(one.state), one.server == chunk.primary});
     }
-    const std::uint64_t offset = chunk.index * filesystem.chunk_size();
+    const std::uint64_t offset = map.shown_size(chunk.index * filesystem.chunk_size());
     const std::uint64_t rest = std::min(filesystem.chunk_size(), file->size() - std::min(offset, file->size()));
     const std::size_t count = replicas.size();
     out.add({offset, chunk.sealed ? std::min(chunk.length, rest) : rest, chunk.handle.value, chunk.version.value,

@@ -17,7 +17,7 @@ using transfer::Tree;
 namespace {
 
 Result<transfer::Choice> choice_of(int flags) {
-  if (Result<> known = c::check_flags(flags, GFS_NO_REPLACE | GFS_UPDATE | GFS_DELETE); !known)
+  if (Result<> known = c::check_flags(flags, GFS_NO_REPLACE | GFS_UPDATE | GFS_DELETE | GFS_INCOMPLETE); !known)
     return fail(std::move(known));
   const bool keep = (flags & GFS_NO_REPLACE) != 0, update = (flags & GFS_UPDATE) != 0,
              remove = (flags & GFS_DELETE) != 0;
@@ -29,7 +29,8 @@ Result<transfer::Choice> choice_of(int flags) {
 
 class Copy {
  public:
-  Copy(c::LibraryHost& host, transfer::Choice choice) : host_(host), choice_(choice) {}
+  Copy(c::LibraryHost& host, transfer::Choice choice, client::Accept accept)
+      : host_(host), choice_(choice), accept_(accept) {}
 
   Result<CopyDone> upload(const std::string& local, const std::string& path) {
     transfer::TreeCopy copy(host_, {transfer::Route::upload, replaces()}, {.verb = "put", .choice = choice_});
@@ -44,7 +45,7 @@ class Copy {
   Result<CopyDone> download(const std::string& path, const std::string& local) {
     Result<Tree> source = open_source(path, true);
     if (!source) return fail(std::move(source));
-    transfer::TreeCopy copy(host_, {.kind = transfer::Route::download, .stop = host_.stop()},
+    transfer::TreeCopy copy(host_, {.kind = transfer::Route::download, .stop = host_.stop(), .accept = accept_},
                             {.verb = "get", .choice = choice_});
     return run(copy, **source, transfer::local_target(local, true, host_.stop()));
   }
@@ -62,7 +63,8 @@ class Copy {
       return fail(Code::invalid_argument, "{} cannot be copied to itself: {}", from, to);
     if (choice_.remove && contains(real_to, real_from))
       return fail(Code::invalid_argument, "{} is inside {}, so the copy would delete its own source", from, to);
-    transfer::TreeCopy copy(host_, {transfer::Route::within_cluster, replaces()}, {.verb = "cp", .choice = choice_});
+    transfer::TreeCopy copy(host_, {.kind = transfer::Route::within_cluster, .replace = replaces(), .accept = accept_},
+                            {.verb = "cp", .choice = choice_});
     return run(copy, **source, std::move(target));
   }
 
@@ -100,6 +102,7 @@ class Copy {
 
   c::LibraryHost& host_;
   const transfer::Choice choice_;
+  const client::Accept accept_;
 };
 
 Result<CopyDone> perform(c::LibraryHost& host, int what, const Arguments& given) {
@@ -108,7 +111,11 @@ Result<CopyDone> perform(c::LibraryHost& host, int what, const Arguments& given)
   if (source->empty() || target->empty()) return fail(Code::invalid_argument, "a path must not be empty");
   const Result<transfer::Choice> choice = choice_of(given.flags);
   if (!choice) return fail(Error(choice.error()));
-  Copy copy(host, *choice);
+  const bool takes_any = (given.flags & GFS_INCOMPLETE) != 0;
+  if (takes_any && what == GFS_CALL_UPLOAD)
+    return fail(Code::invalid_argument, "only a source in the cluster can be incomplete");
+  // The library cannot warn of a file that is still growing, so it refuses that, too.
+  Copy copy(host, *choice, takes_any ? client::Accept::any : client::Accept::closed);
   if (what == GFS_CALL_UPLOAD) return copy.upload(*source, *target);
   return what == GFS_CALL_DOWNLOAD ? copy.download(*source, *target) : copy.within_cluster(*source, *target);
 }

@@ -54,6 +54,7 @@ auto guarded(Work work) noexcept -> decltype(work()) {
 struct Place {
   std::string path;
   client::Filesystem::Finish how;
+  InodeId replaced = {};  // 0: the path is free
 };
 Task<Place> place_of(client::Filesystem& filesystem, std::string path);
 // Like place_of(), when the entry at the path is already known and is not a link. `there` is nullopt if none exists.

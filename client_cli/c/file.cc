@@ -1,15 +1,15 @@
 // Open files, and reads and writes by position.
 #include <algorithm>
-#include <atomic>
 #include <cstring>
 #include <limits>
 #include <optional>
 #include <vector>
 
+#include "client_cli/c/append_mode.h"
 #include "client_cli/c/calls.h"
-#include "client_cli/client/io/file_map.h"
+#include "client_cli/c/left_open.h"
 #include "client_cli/client/io/open_file.h"
-#include "client_cli/client/record_format.h"
+#include "client_cli/client/whole/checked_file.h"
 
 using namespace gfs;  // the C API is in the global namespace
 using client::Filesystem;
@@ -22,11 +22,9 @@ struct gfs_file {
   };
 
   const c::Core core;
-  std::shared_ptr<client::File> file;      // a replacement that is shortened gets a new one
-  const std::optional<c::Place> replaces;  // with GFS_REPLACE: where the file is published on close
-  const client::FileMap gaps = {};         // with GFS_READ_GAPLESS: the gaps that the handle leaves out
-  const bool shows_gaps = false;           // with GFS_READ, if the file may have some
-  std::atomic<bool> has_read_gap = false;
+  std::shared_ptr<client::File> file;                       // a replacement that is shortened gets a new one
+  const std::optional<c::Place> replaces;                   // with GFS_REPLACE: where the file is published on close
+  const std::shared_ptr<client::CheckedFile> checked = {};  // if it is open only for reading; it owns `file`
 
   // Used on the client's thread. Only a replacement streams its writes, because it is invisible until it is complete.
   std::uint64_t end = 0;         // the end of the written data, including writes in flight
@@ -35,7 +33,8 @@ struct gfs_file {
   std::vector<Missing> missing;  // failed ranges that have not been rewritten yet
   Semaphore turn{1};             // serializes the calls
   c::HandleUses uses;
-  std::optional<client::FileMap> shown_gaps;  // looked up after the first read that returns a zero
+  std::optional<c::AppendMode> appends;  // with GFS_APPEND
+  std::optional<Error> failed_write;     // the last write, unless the file is a replacement
 };
 
 namespace {
@@ -51,33 +50,48 @@ Task<std::uint64_t> write(std::shared_ptr<client::File> file, std::uint64_t offs
   co_return size;
 }
 
-// A file, and the gaps that its offsets leave out.
-struct View {
-  std::shared_ptr<client::File> file;
-  const client::FileMap* gaps = nullptr;
+std::uint64_t shown_size(const gfs_file* file) { return std::max(file->end, file->file->size()); }
 
-  std::uint64_t size() const { return gaps == nullptr ? file->size() : gaps->shown_size(file->size()); }
-  // Reads up to the next gap. The result is empty at the end of the file.
-  Task<Bytes> read_piece(std::uint64_t offset, std::size_t most) const {
-    if (offset >= size()) co_return Bytes();
-    const auto run = gaps == nullptr ? client::FileMap::Run{offset, most} : gaps->locate(offset);
-    co_return co_await file->read(run.offset, std::min<std::uint64_t>({kPiece, most, run.size}));
-  }
-};
+Task<> notice_growth(gfs_file* file) {
+  if (file->checked) co_return co_await file->checked->refresh();
+  if (!file->replaces) co_await client::notice_growth(file->file);
+}
 
-View view_of(const gfs_file* file) { return {file->file, &file->gaps}; }
+Task<std::uint64_t> current_size(gfs_file* file) {
+  if (file->checked) co_return co_await file->checked->size();
+  co_await notice_growth(file);
+  co_return shown_size(file);
+}
 
-std::uint64_t shown_size(const gfs_file* file) { return std::max(file->end, view_of(file).size()); }
+// Reads at most kPiece bytes at an offset. A short piece is the last one.
+using ReadPiece = std::function<Task<Bytes>(std::uint64_t offset, std::size_t size)>;
 
-Task<std::uint64_t> read(View view, std::uint64_t offset, char* to, std::size_t size) {
+Task<std::uint64_t> read(ReadPiece read_piece, std::uint64_t offset, char* to, std::size_t size) {
   std::size_t done = 0;
-  while (done < size) {
-    const Bytes piece = co_await view.read_piece(offset + done, size - done);
-    if (piece.empty()) break;
-    std::memcpy(to + done, piece.data(), piece.size());
+  for (bool is_full = true; is_full && done < size;) {
+    const Bytes piece = co_await read_piece(offset + done, std::min(kPiece, size - done));
+    if (!piece.empty()) std::memcpy(to + done, piece.data(), piece.size());
     done += piece.size();
+    is_full = piece.size() == kPiece;
   }
   co_return done;
+}
+
+ReadPiece pieces_of(gfs_file* file) {
+  return [file](std::uint64_t offset, std::size_t size) -> Task<Bytes> {
+    if (file->checked) co_return co_await file->checked->read(offset, size);
+    if (size > file->file->size() - std::min(offset, file->file->size())) co_await notice_growth(file);
+    co_return co_await file->file->read(offset, size);
+  };
+}
+
+// For a read by path, which is confirmed once, after its last piece.
+ReadPiece pieces_of(const client::CheckedFile& source) {
+  return [&source](std::uint64_t offset, std::size_t size) -> Task<Bytes> {
+    Bytes piece = co_await source.file()->read(offset, size);
+    if (piece.size() < size) co_await source.check_end();
+    co_return piece;
+  };
 }
 
 // Serializes the calls on a replacement. Other files do not stream, so their calls may run concurrently.
@@ -112,8 +126,24 @@ Task<std::uint64_t> write_new(gfs_file* file, std::uint64_t offset, std::size_t 
   co_return size;
 }
 
+Task<std::uint64_t> noting_failure(gfs_file* file, Task<std::uint64_t> writing) {
+  Result<std::uint64_t> written = co_await std::move(writing).outcome();
+  file->failed_write = written ? std::nullopt : std::optional(written.error());
+  co_return co_await std::move(written);
+}
+
+Task<std::uint64_t> append_to(gfs_file* file, Bytes bytes) {
+  if (!file->appends)
+    co_await fail(Code::invalid_argument, "{} was not opened with GFS_APPEND", file->file->info().path);
+  if (bytes.empty()) co_return co_await current_size(file);
+  co_return co_await noting_failure(file, file->appends->append(std::move(bytes)));
+}
+
 Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t size, c::Part part) {
-  if (!file->replaces) co_return co_await write(file->file, offset, size, std::move(part));
+  if (file->appends)
+    co_await fail(Code::invalid_argument, "{} is open for appending, so a write cannot have an offset",
+                  file->file->info().path);
+  if (!file->replaces) co_return co_await noting_failure(file, write(file->file, offset, size, std::move(part)));
   const Semaphore::Held turn = co_await serialize_call(file);
   Result<std::uint64_t> written = co_await write_new(file, offset, size, std::move(part)).outcome();
   const std::uint64_t end = offset + std::min<std::uint64_t>(size, std::numeric_limits<std::uint64_t>::max() - offset);
@@ -127,30 +157,15 @@ Task<std::uint64_t> write_to(gfs_file* file, std::uint64_t offset, std::size_t s
   co_return co_await std::move(written);
 }
 
-Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file);
-
-// The read has succeeded, so a failure to find the gaps is no error. The next read tries again.
-Task<> note_gaps_in(gfs_file* file, std::uint64_t offset, std::string_view data) {
-  if (!file->shows_gaps || file->has_read_gap || !data.contains('\0')) co_return;
-  if (!file->shown_gaps) {
-    Result<client::FileMap> found = co_await find_gaps(file->file).outcome();
-    if (!found) co_return;
-    file->shown_gaps = *std::move(found);
-  }
-  if (file->shown_gaps->shown_size(offset + data.size()) - file->shown_gaps->shown_size(offset) < data.size())
-    file->has_read_gap = true;
-}
-
 Task<std::uint64_t> read_from(gfs_file* file, std::uint64_t offset, char* to, std::size_t size) {
   const Semaphore::Held turn = co_await serialize_call(file);
   co_await wait_for_writes(file);
-  const std::uint64_t done = co_await read(view_of(file), offset, to, size);
-  co_await note_gaps_in(file, offset, {to, done});
-  co_return done;
+  co_return co_await read(pieces_of(file), offset, to, size);
 }
 
 Task<> sync(gfs_file* file) {
   const Semaphore::Held turn = co_await serialize_call(file);
+  if (file->appends) co_await file->appends->sync();
   co_await file->file->sync();
 }
 
@@ -158,6 +173,7 @@ client::OpenFile& open_file(gfs_file* file) { return static_cast<client::OpenFil
 
 Task<gfs_info> describe(gfs_file* file) {
   const Semaphore::Held turn = co_await serialize_call(file);
+  co_await notice_growth(file);
   gfs_info info = c::shown(co_await open_file(file).stat());
   info.size = shown_size(file);
   if (!file->replaces) co_return info;
@@ -196,14 +212,16 @@ Task<> truncate_replacement(Filesystem& filesystem, gfs_file* file, std::uint64_
 }
 
 Task<> truncate_file(Filesystem& filesystem, gfs_file* file, std::uint64_t size) {
-  return file->replaces ? truncate_replacement(filesystem, file, size) : open_file(file).truncate(size);
+  if (file->replaces) co_return co_await truncate_replacement(filesystem, file, size);
+  if (file->appends) co_await file->appends->sync();
+  co_await open_file(file).truncate(size);
 }
 
 // Publishes the file under its name, or discards it if that fails or the file is incomplete.
-Task<> finish(Filesystem& filesystem, gfs_file* file) {
+Task<> finish(Filesystem& filesystem, gfs_file* file, Filesystem::Finish how) {
   Result<client::FileInfo> named = client::FileInfo{};
   if (file->missing.empty()) {
-    named = co_await filesystem.finish_file(file->file, file->replaces->path, file->replaces->how).outcome();
+    named = co_await filesystem.finish_file(file->file, file->replaces->path, how).outcome();
   } else {
     named = fail(Error(file->missing.front().why));
   }
@@ -213,11 +231,35 @@ Task<> finish(Filesystem& filesystem, gfs_file* file) {
 }
 
 Task<> finish_or_close(Filesystem& filesystem, gfs_file* file) {
-  return file->replaces ? finish(filesystem, file) : file->file->close();
+  if (file->replaces) co_return co_await finish(filesystem, file, file->replaces->how);
+  if (file->appends) co_await file->appends->sync();
+  co_await file->file->close();
 }
 
 Task<> drop(Filesystem& filesystem, gfs_file* file) {
   if (file->replaces) co_await filesystem.drop_file(file->file);
+}
+
+// Other threads may still be writing to a file that is left open.
+Task<> end_left_open(Filesystem& filesystem, gfs_file* file, c::WrittenFile::Step step) {
+  using Step = c::WrittenFile::Step;
+  if (step == Step::sync) co_return co_await sync(file);
+  const Semaphore::Held turn = co_await serialize_call(file);
+  if (step == Step::drop) co_return co_await drop(filesystem, file);
+  if (step == Step::create) co_return co_await finish(filesystem, file, Filesystem::Finish());
+  co_await finish_or_close(filesystem, file);
+  if (file->failed_write) co_await fail(Error(*file->failed_write));
+}
+
+gfs_file* tracked(gfs_file* file) {
+  c::WrittenFile written{file->core, open_file(file).context().endpoint.cluster(), file->file->info().path};
+  if (file->replaces) written.replaced = file->replaces->replaced;
+  written.perform = [file](Filesystem& filesystem, c::WrittenFile::Step step) {
+    return end_left_open(filesystem, file, step);
+  };
+  written.is_empty = [file] { return file->end == 0; };
+  c::track(file, std::move(written));
+  return file;
 }
 
 // Like open(2), it creates the missing target of a symbolic link.
@@ -229,61 +271,29 @@ Task<std::shared_ptr<client::File>> open_path(Filesystem& filesystem, std::strin
   co_return co_await filesystem.open(std::move(real), how);
 }
 
-Task<bool> starts_with_record(std::shared_ptr<client::File> file) {
-  const client::Written first = co_await file->read_written(file->info().begin);
-  co_return first.bytes.size() >= client::kRecordHeader&& client::record_at(first.bytes.view()).what !=
-      client::RecordFound::What::nothing;
-}
-
-// The gaps come from the layouts, which shadows serve too, unlike the requests of a mount.
-Task<client::FileMap> find_gaps(std::shared_ptr<client::File> file) {
-  constexpr std::uint32_t kPage = 256;  // a smaller page fails if retention has deleted its first chunk
-  const client::FileInfo& info = file->info();
-  if (!info.appends) co_return client::FileMap();
-  client::Context& context = static_cast<client::OpenFile&>(*file).context();
-  const std::uint64_t chunk_size = context.master.chunk_size();
-  std::vector<std::uint64_t> gaps;
-  for (std::uint64_t first = info.begin / chunk_size; first * chunk_size < file->size(); first += kPage) {
-    bus::LocateForRead ask{info.inode, static_cast<std::uint32_t>(first), kPage, true};
-    const bus::LocateForRead::Reply page = co_await context.master.ask(ask, "open " + info.path, context.deadline());
-    for (const bus::ChunkLayout& chunk : page.layout) {
-      if (chunk.sealed && !chunk.packed && chunk.length < chunk_size)
-        gaps.push_back(chunk.index * chunk_size + chunk.length);
-    }
-  }
-  if (gaps.empty()) co_return client::FileMap();
-  // Framed records keep their gaps, so that each record has the same offset and chunk in a copy.
-  if (co_await starts_with_record(file)) co_return client::FileMap();
-  co_return client::FileMap(chunk_size, gaps, info.begin, 0);
-}
-
-// The layouts lack the gaps of deleted chunks, without which the offsets shift whenever retention runs.
-Task<client::FileMap> find_gaps_after_retention(std::shared_ptr<client::File> file) {
-  client::Context& context = static_cast<client::OpenFile&>(*file).context();
-  const bus::MountLook ask{.inode = file->info().inode, .wants = bus::MountLook::kGaps};
-  const bus::MountLook::Reply reply = co_await context.master.ask(ask, "open " + file->info().path, context.deadline());
-  if ((reply.gaps.empty() && reply.expired_gaps == 0) || co_await starts_with_record(file)) co_return client::FileMap();
-  co_return client::FileMap(context.master.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
-}
-
 Task<gfs_file*> open(Filesystem& filesystem, c::Core core, std::string path, int how) {
-  if (how == GFS_READ_GAPLESS || how == GFS_READ_AS_MOUNT) {
-    std::shared_ptr<client::File> file = co_await filesystem.open(std::move(path), Filesystem::Open::read);
-    const bool has_deleted_gaps = how == GFS_READ_AS_MOUNT && file->info().begin > 0;
-    Task<client::FileMap> finding = has_deleted_gaps ? find_gaps_after_retention(file) : find_gaps(file);
-    client::FileMap gaps = co_await std::move(finding);
-    co_return new gfs_file{std::move(core), std::move(file), std::nullopt, std::move(gaps)};
+  if (how == GFS_READ || how == GFS_READ_CLOSED || how == GFS_READ_INCOMPLETE) {
+    using client::Accept;
+    const Accept accept = how == GFS_READ ? Accept::growing : how == GFS_READ_CLOSED ? Accept::closed : Accept::any;
+    const auto checked = co_await client::CheckedFile::open(filesystem, std::move(path), accept);
+    checked->stay_open();
+    std::shared_ptr<client::File> file(checked, checked->file().get());  // so that it ends on the client's thread
+    co_return new gfs_file{std::move(core), std::move(file), std::nullopt, checked};
   }
-  if (how < GFS_READ || how > GFS_REPLACE) co_await fail(Code::invalid_argument, "{} is no way to open a file", how);
+  if (how == GFS_APPEND) {
+    gfs_file* const file = co_await open(filesystem, std::move(core), std::move(path), GFS_CREATE);
+    file->appends.emplace(filesystem, file->file->info());
+    co_return file;
+  }
+  if (how < GFS_WRITE || how > GFS_REPLACE) co_await fail(Code::invalid_argument, "{} is no way to open a file", how);
   if (how != GFS_REPLACE) {
     std::shared_ptr<client::File> file =
         co_await open_path(filesystem, std::move(path), static_cast<Filesystem::Open>(how));
-    const bool shows_gaps = how == GFS_READ && c::shown(file->info()).may_have_gaps != 0;
-    co_return new gfs_file{std::move(core), std::move(file), std::nullopt, {}, shows_gaps};
+    co_return tracked(new gfs_file{std::move(core), std::move(file), std::nullopt});
   }
   c::Place place = co_await c::place_of(filesystem, std::move(path));
   std::shared_ptr<client::File> file = co_await filesystem.begin_file(place.path);
-  co_return new gfs_file{std::move(core), std::move(file), std::move(place)};
+  co_return tracked(new gfs_file{std::move(core), std::move(file), std::move(place)});
 }
 
 template <class Work>
@@ -292,6 +302,7 @@ int close_with(gfs_file* file, Work work) {
     if (file == nullptr) return 0;
     const Result<> here = file->core->check_use();
     if (!here) return c::note(Error(here.error()));  // in the child of a fork() it is left alone
+    if (const std::optional<Result<>> at_exit = c::untrack(file)) return *at_exit ? 0 : c::note(at_exit->error());
     const int closed = c::result_of(file->core, std::move(work));
     delete file;
     return closed;
@@ -305,9 +316,10 @@ std::int64_t gfs_read(gfs_client* client, const char* path, std::uint64_t offset
     Result<std::string> name = c::text_of(path, "path");
     if (!name) return c::note(std::move(name).error());
     return c::number_of<std::uint64_t>(client->core, [&](Filesystem& filesystem) -> Task<std::uint64_t> {
-      std::shared_ptr<client::File> file = co_await filesystem.open(*name, Filesystem::Open::read);
-      View view{std::move(file)};
-      co_return co_await read(std::move(view), offset, static_cast<char*>(to), size);
+      const std::shared_ptr<client::CheckedFile> source = co_await client::CheckedFile::open(filesystem, *name);
+      const std::uint64_t done = co_await read(pieces_of(*source), offset, static_cast<char*>(to), size);
+      co_await source->confirm();
+      co_return done;
     });
   });
 }
@@ -354,18 +366,23 @@ std::int64_t gfs_file_write(gfs_file* file, std::uint64_t offset, const void* fr
   });
 }
 
+std::int64_t gfs_file_append(gfs_file* file, const void* from, std::size_t size) {
+  return c::run({.on = file, .from = from, .size = size, .what = GFS_CALL_FILE_APPEND});
+}
+
+std::int64_t gfs_file_begin(const gfs_file* file) {
+  return file->replaces ? 0 : static_cast<std::int64_t>(file->file->info().begin);
+}
+
 int gfs_file_sync(gfs_file* file) {
   return c::guarded([&]() -> int { return c::result_of(file->core, [&](Filesystem&) { return sync(file); }); });
 }
 
 std::int64_t gfs_file_size(gfs_file* file) {
   return c::guarded([&]() -> std::int64_t {
-    return c::number_of<std::uint64_t>(file->core,
-                                       [&](Filesystem&) -> Task<std::uint64_t> { co_return shown_size(file); });
+    return c::number_of<std::uint64_t>(file->core, [&](Filesystem&) { return current_size(file); });
   });
 }
-
-int gfs_file_has_read_gap(const gfs_file* file) { return file != nullptr && file->has_read_gap ? 1 : 0; }
 
 int gfs_file_stat(gfs_file* file, gfs_info* info) {
   c::Returned found;
@@ -386,15 +403,29 @@ int gfs_file_drop(gfs_file* file) {
   return close_with(file, [file](Filesystem& filesystem) { return drop(filesystem, file); });
 }
 
+int gfs_file_leave(gfs_file* file) {
+  return c::guarded([&]() -> int {
+    if (file == nullptr) return 0;
+    if (Result<> here = file->core->check_use(); !here) return c::note(std::move(here).error());
+    Result<bool> waits = c::leave(file, [](gfs_file* one) { delete one; });
+    return waits ? static_cast<int>(*waits) : c::note(std::move(waits).error());
+  });
+}
+
+int gfs_file_store_at_exit(gfs_file* file, int stores) {
+  c::store_at_exit(file, stores != 0);
+  return 0;
+}
+
 namespace {
 
-Task<Bytes> read(View view, std::uint64_t offset, std::size_t size) {
-  Bytes first = co_await view.read_piece(offset, size);
-  if (first.size() == size || offset + first.size() >= view.size()) co_return first;
-  std::string all(first.view());
-  for (Bytes more = std::move(first); !more.empty() && all.size() < size;) {
-    more = co_await view.read_piece(offset + all.size(), size - all.size());
-    all += more.view();
+Task<Bytes> read(ReadPiece read_piece, std::uint64_t offset, std::size_t size) {
+  Bytes piece = co_await read_piece(offset, std::min(kPiece, size));
+  if (piece.size() < kPiece || size == kPiece) co_return piece;
+  std::string all(piece.view());
+  while (piece.size() == kPiece && all.size() < size) {
+    piece = co_await read_piece(offset + all.size(), std::min(kPiece, size - all.size()));
+    all += piece.view();
   }
   co_return Bytes::of(std::move(all));
 }
@@ -405,14 +436,14 @@ Task<c::Returned> call_client(Filesystem& filesystem, gfs_call given, c::Core co
     done.opened = co_await open(filesystem, std::move(core), std::move(path), given.how);
     co_return done;
   }
-  const auto how = given.what == GFS_CALL_READ ? Filesystem::Open::read : Filesystem::Open::create;
-  std::shared_ptr<client::File> file = co_await open_path(filesystem, path, how);
   if (given.what == GFS_CALL_READ) {
-    View view{std::move(file)};
-    done.bytes = co_await read(std::move(view), given.offset, given.size);
+    const std::shared_ptr<client::CheckedFile> source = co_await client::CheckedFile::open(filesystem, path);
+    done.bytes = co_await read(pieces_of(*source), given.offset, given.size);
+    co_await source->confirm();
     done.value = static_cast<std::int64_t>(done.bytes.size());
     co_return done;
   }
+  std::shared_ptr<client::File> file = co_await open_path(filesystem, path, Filesystem::Open::create);
   done.value = static_cast<std::int64_t>(co_await write(file, given.offset, bytes.size(), c::parts_of(bytes)));
   co_await file->close();
   co_return done;
@@ -427,19 +458,21 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
     case GFS_CALL_FILE_READ: {
       const Semaphore::Held turn = co_await serialize_call(file);
       co_await wait_for_writes(file);
-      done.bytes = co_await read(view_of(file), given.offset, given.size);
-      co_await note_gaps_in(file, given.offset, done.bytes.view());
+      done.bytes = co_await read(pieces_of(file), given.offset, given.size);
       done.value = static_cast<std::int64_t>(done.bytes.size());
       break;
     }
     case GFS_CALL_FILE_WRITE:
       done.value = static_cast<std::int64_t>(co_await write_to(file, given.offset, bytes.size(), c::parts_of(bytes)));
       break;
+    case GFS_CALL_FILE_APPEND:
+      done.value = static_cast<std::int64_t>(co_await append_to(file, std::move(bytes)));
+      break;
     case GFS_CALL_FILE_SYNC:
       co_await sync(file);
       break;
     case GFS_CALL_FILE_SIZE:
-      done.value = static_cast<std::int64_t>(shown_size(file));
+      done.value = static_cast<std::int64_t>(co_await current_size(file));
       break;
     case GFS_CALL_FILE_STAT:
       done.entries.emplace_back("", co_await describe(file));
@@ -449,6 +482,10 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
       break;
     default: {
       co_await file->uses.ended();
+      if (std::optional<Result<>> at_exit = c::untrack(file)) {
+        co_await std::move(*at_exit);
+        break;
+      }
       const std::unique_ptr<gfs_file> closed(file);
       co_await (given.what == GFS_CALL_FILE_CLOSE ? finish_or_close(filesystem, file) : drop(filesystem, file));
     }
@@ -459,9 +496,10 @@ Task<c::Returned> call_file(Filesystem& filesystem, gfs_call given, Bytes bytes)
 }  // namespace
 
 c::Call c::call_of_file(const gfs_call& given) {
-  const bool by_inode = given.what == GFS_CALL_FILE_STAT || given.what == GFS_CALL_FILE_TRUNCATE;
+  const bool by_inode = given.what >= GFS_CALL_FILE_STAT && given.what <= GFS_CALL_FILE_APPEND;
   if (!by_inode && (given.what < GFS_CALL_READ || given.what > GFS_CALL_FILE_DROP)) return {};
-  const bool writes = given.what == GFS_CALL_WRITE || given.what == GFS_CALL_FILE_WRITE;
+  const bool writes =
+      given.what == GFS_CALL_WRITE || given.what == GFS_CALL_FILE_WRITE || given.what == GFS_CALL_FILE_APPEND;
   Bytes bytes = writes ? copied(given.from, given.size) : Bytes();
   if (given.what > GFS_CALL_FILE_OPEN) {
     return {static_cast<gfs_file*>(given.on)->core,

@@ -133,7 +133,8 @@ typedef enum gfs_flag {
   GFS_IGNORE_CASE = 512,     /* the patterns of a group ignore the case of ASCII letters */
   GFS_REMOVE_DONE = 1024,    /* remove a job's file once all matching groups have acknowledged that version */
   GFS_WITH_CONTENT = 2048,   /* a job's `data` is that version of its file. Above 256 MiB, the attempt fails */
-  GFS_LIVE = 4096            /* also deliver events that are not in the log, such as "file.grown" after each append */
+  GFS_LIVE = 4096,           /* also deliver events that are not in the log, such as "file.grown" after each append */
+  GFS_INCOMPLETE = 65536     /* also copy files that their writers have not closed, as they are */
 } gfs_flag;
 
 /* ---- Namespace */
@@ -146,7 +147,7 @@ typedef struct gfs_info {
   int64_t mode, uid, gid; /* -1 if not set */
   uint32_t type;          /* gfs_type */
   uint32_t replicas;
-  uint64_t may_have_gaps; /* 1: the size may be smaller with GFS_READ_GAPLESS */
+  uint64_t begin; /* retention has deleted the bytes before this offset; `size` still counts them */
   uint64_t reserved[7];
 } gfs_info;
 
@@ -191,8 +192,11 @@ GFS_API int gfs_chown(gfs_client* client, const char* path, int64_t uid, int64_t
 GFS_API int gfs_utime(gfs_client* client, const char* path, int64_t mtime_ns);
 
 /* ---- File data. Reads and writes return the number of bytes, which is less than `size` only at the end of the
- * file. An appended file can have a gap at the end of each chunk. Offsets and sizes count these gaps, which read as
- * zeros. To get only the file's content, use GFS_READ_GAPLESS or gfs_download(). */
+ * file. An offset is the number of bytes before it. A read or write before gfs_info.begin fails with
+ * GFS_NOT_KEPT, so start there to read all that a log still has.
+ *
+ * A read gives bytes of one version of the file. It fails with GFS_CONFLICT if the file is being rewritten, or is
+ * overwritten or truncated meanwhile. After a power cut, it fails with GFS_UNAVAILABLE instead of ending early. */
 GFS_API int64_t gfs_read(gfs_client* client, const char* path, uint64_t offset, void* to, size_t size);
 /* Writes at `offset`, and creates the file if it is missing. Returns when the data is synced to disk on all
  * replicas. */
@@ -220,7 +224,9 @@ GFS_API int gfs_put_many(gfs_client* client, const gfs_item* items, size_t count
  * copy itself. If it is an existing directory, the contents of a source directory are merged into it. Each file appears
  * atomically, with its mode, its modification time and, for root, its owner. A source that is a link is followed, links
  * inside a tree are copied as links, and special files are skipped. A failure does not stop the other entries, and the
- * call returns the first error. `totals` may be NULL. Flags: GFS_NO_REPLACE, GFS_UPDATE, GFS_DELETE. */
+ * call returns the first error. `totals` may be NULL. Flags: GFS_NO_REPLACE, GFS_UPDATE, GFS_DELETE and, for a source in
+ * the cluster, GFS_INCOMPLETE. Without it, a file that is not closed, or that changes during the copy other than by
+ * appends, fails with GFS_CONFLICT and replaces nothing. */
 typedef struct gfs_totals {
   uint64_t files; /* the files and links that were copied */
   uint64_t bytes;
@@ -235,26 +241,34 @@ GFS_API int gfs_download(gfs_client* client, const char* source, const char* loc
 GFS_API int gfs_copy(gfs_client* client, const char* source, const char* target, int flags, gfs_totals* totals);
 
 /* ---- Open files. Use a handle for repeated reads or writes. It refers to the file itself, even after a rename. It
- * shows the file as it was when it was opened, plus the changes made through this handle. */
+ * notices when the file grows. With GFS_READ and GFS_READ_CLOSED, its calls fail with GFS_CONFLICT once the file has been
+ * overwritten or truncated; open it again. */
 typedef enum gfs_how {
   GFS_READ = 0,
-  GFS_WRITE = 1,        /* read and write an existing file */
-  GFS_CREATE = 2,       /* read and write; create the file if it is missing */
-  GFS_CREATE_NEW = 3,   /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
-  GFS_REPLACE = 4,      /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
-  GFS_READ_GAPLESS = 5, /* read as a mount does: data, offsets and size leave out the gaps. A file of framed records
-                        * keeps its gaps, so that the offsets of its records stay valid */
-  GFS_READ_AS_MOUNT = 6 /* the same, but offsets also leave out the gaps of chunks that retention has deleted */
+  GFS_WRITE = 1,          /* read and write an existing file */
+  GFS_CREATE = 2,         /* read and write; create the file if it is missing */
+  GFS_CREATE_NEW = 3,     /* create the file; fail with GFS_ALREADY_EXISTS if it exists */
+  GFS_REPLACE = 4,        /* start an empty file, which gfs_file_close() publishes atomically, like gfs_put() */
+  GFS_APPEND = 7,         /* read, and write with gfs_file_append(); create the file if it is missing */
+  GFS_READ_CLOSED = 8,    /* GFS_READ, which also refuses a new or extended file that its writer has not closed */
+  GFS_READ_INCOMPLETE = 9 /* read the file in any state, like a local file; the reads may mix versions */
 } gfs_how;
 GFS_API gfs_file* gfs_file_open(gfs_client* client, const char* path, int how);
+/* If a server that may have more of the file is down, a read gives the synced bytes, and a read that starts behind them
+ * fails with GFS_UNAVAILABLE. So only a result of 0 proves that the file has ended. */
 GFS_API int64_t gfs_file_read(gfs_file* file, uint64_t offset, void* to, size_t size);
 /* Returns when all replicas have the data; call gfs_file_sync() to make it durable. With GFS_REPLACE, a large write may
  * still be in progress on return, and a later call reports its failure. */
 GFS_API int64_t gfs_file_write(gfs_file* file, uint64_t offset, const void* from, size_t size);
+/* Appends raw bytes to a file that was opened with GFS_APPEND, beside any number of other writers, and returns the offset
+ * of the first byte. Up to 16 MiB stay in one piece. After a failure, a next call with the same bytes is a retry, and the
+ * file gets them once. It fails with GFS_INVALID_ARGUMENT if the file holds records. */
+GFS_API int64_t gfs_file_append(gfs_file* file, const void* from, size_t size);
+/* Returns gfs_info.begin as of the open, where a read of the whole file starts. It never waits. */
+GFS_API int64_t gfs_file_begin(const gfs_file* file);
 GFS_API int gfs_file_sync(gfs_file* file);
+/* Asks the cluster for the current size. */
 GFS_API int64_t gfs_file_size(gfs_file* file);
-/* Returns 1 if a read with GFS_READ has returned zeros that GFS_READ_GAPLESS leaves out, and otherwise 0. It never waits. */
-GFS_API int gfs_file_has_read_gap(const gfs_file* file);
 /* Like fstat(), describes the open file. The size is that of gfs_file_size(). */
 GFS_API int gfs_file_stat(gfs_file* file, gfs_info* info);
 /* Like ftruncate(), shortens the open file, or extends it with zeros. It fails with GFS_NOT_FOUND if the file was removed.
@@ -266,10 +280,24 @@ GFS_API int gfs_file_close(gfs_file* file);
 /* Closes the file without syncing. With GFS_REPLACE, the new contents are discarded and the existing file is kept. */
 GFS_API int gfs_file_drop(gfs_file* file);
 
+/* Files that are still open when the process exits with status 0 are closed then, before the exit handlers run that were
+ * registered before the first open for writing. If a file cannot be stored, or its last write has failed, the status
+ * becomes 1. A replacement is discarded after any other status, or if its path was replaced or removed since the open.
+ * The library names each file that it has not stored on standard error.
+ *
+ * With `stores` 0, only gfs_file_close() publishes this replacement. The function never waits, and returns 0. */
+GFS_API int gfs_file_store_at_exit(gfs_file* file, int stores);
+/* Releases a handle that the program has lost without closing it. It is for destructors and finalizers, which cannot tell
+ * whether the program has failed. It closes the file and returns 0, but never replaces an existing file: in that case it
+ * returns 1, and the replacement stays open until the process exits. An empty replacement of a file is discarded. */
+GFS_API int gfs_file_leave(gfs_file* file);
+
 /* ---- Records */
 /* Appends a record atomically and exactly once, and returns its offset. A missing file is created. Records are framed
  * so that gfs_follow() and gfs_consume() can read them back, so the file is not plain text. Concurrent appends to one
- * file are batched. If the call fails with GFS_MAY_HAVE_HAPPENED, calling it again may create a duplicate. */
+ * file are batched. If the call fails with GFS_MAY_HAVE_HAPPENED, calling it again may create a duplicate.
+ *
+ * A file takes either records or raw appends, whichever came first. The other kind fails with GFS_INVALID_ARGUMENT. */
 GFS_API int64_t gfs_append(gfs_client* client, const char* path, const void* record, size_t size);
 
 /* A record with an id, which lets the cluster recognize a retry, even by another process. */
@@ -278,15 +306,15 @@ typedef struct gfs_record {
   size_t size;
   const char* writer; /* a UUID, as for `gfs-cli rappend --client`, or any other name. One process uses it at a time */
   uint64_t sequence;  /* at least 1, and higher for each new record of this writer in this file; gaps are allowed */
-  int64_t since_ms;   /* 0, or a time before the first attempt, such as that of the event that caused the record */
+  int64_t since_ms;   /* a time before the record's first attempt, such as that of the event that caused it */
   uint64_t reserved[4]; /* must be 0 */
 } gfs_record;
 /* Like gfs_append(), but a call with the same id and data returns the first offset and appends nothing. It is
  * therefore safe to retry after any error or a restart. The same id with other data fails with GFS_CONFLICT.
  *
- * The cluster remembers the last 64 records of a writer for at least an hour. An older sequence fails with
- * GFS_RECORD_EXPIRED. After that hour the writer may be forgotten, and a retry is then appended again, unless `since_ms`
- * is set: in that case it fails with GFS_RECORD_EXPIRED too. */
+ * The cluster remembers the last 64 records of a writer for about an hour. A retry that it cannot recognize fails with
+ * GFS_RECORD_EXPIRED, provided that it has the same `since_ms`. That time may be 0 only if `writer` is the id of a job
+ * that this client has received and not yet settled, or $GFS_JOB. */
 GFS_API int64_t gfs_append_as(gfs_client* client, const char* path, const gfs_record* record);
 /* An append returns when all replicas have the record. This function waits until the records that the client has
  * appended to the file are also synced to disk. */
@@ -353,7 +381,7 @@ typedef struct gfs_message {
   uint64_t offset;      /* record: its offset in the file */
   uint64_t after;       /* record: the offset from which to read the next record */
   uint64_t missed;      /* record: the number of preceding bytes that are no longer retained */
-  int64_t time_ms;      /* event: its time, since the Unix epoch */
+  int64_t time_ms;      /* event: its time, since the Unix epoch. Consumed record: a gfs_record.since_ms for its id */
   const char* kind;     /* event: its kind, such as "file.created" */
   const char* path;     /* event: its path, or "" if it has none. Job of a directory: the path of its file */
   const char* position; /* event: its position in the cluster's log, such as "1:905:0". Live event: its unique id.
@@ -514,8 +542,7 @@ typedef struct gfs_machine {
 typedef struct gfs_split {
   const char* token; /* for gfs_read_split(). It is ASCII text that can be stored or sent, and grants no access */
   const char* path;
-  /* The split has the bytes, lines or records whose last byte is in this range. The offsets of records are those of
-   * gfs_follow(). The others leave out the gaps, as a mount does. */
+  /* The split has the bytes, lines or records whose last byte is in this range. */
   uint64_t offset, length;
   const gfs_machine* machines; /* those that store the range and are up. A hole has none */
   size_t machines_count;
@@ -571,6 +598,7 @@ typedef enum gfs_function {
   GFS_CALL_AGAIN_AFTER = 50,      /* offset, size (the delay) */
   GFS_CALL_FILE_STAT = 60,        /* the result is in `entries` */
   GFS_CALL_FILE_TRUNCATE = 61,    /* offset */
+  GFS_CALL_FILE_APPEND = 62,      /* from, size */
   GFS_CALL_STAT_FOLLOW = 70,      /* path; the result is in `entries` */
   GFS_CALL_MKDIR_NEW = 71,        /* path */
   GFS_CALL_RMDIR = 72,            /* path */

@@ -30,7 +30,7 @@
 #include <vector>
 
 namespace gfs {
-inline namespace c0 {
+inline namespace c1 {
 
 class Error : public std::runtime_error {
  public:
@@ -80,7 +80,7 @@ struct Message {
   std::uint64_t offset = 0, after = 0, missed = 0;
   std::uint32_t tries = 0;
   std::string kind, path, position;  // events only, but a job of a directory has the path of its file
-  std::chrono::milliseconds time{};  // events only; since the Unix epoch
+  std::chrono::milliseconds time{};  // since the Unix epoch. Of a consumed record: a RecordId::since for `job`
   std::string job;                   // consumed records only: a UUID that is the same in every attempt
 };
 
@@ -259,12 +259,12 @@ class Stream {
   std::unique_ptr<gfs_stream, Close> stream_;
 };
 
-// An open file. With GFS_REPLACE, only close() publishes the new contents, so the existing file is kept if an exception
-// is thrown first.
+// An open file. With GFS_REPLACE, close() publishes the new contents, and an exception that destroys the File discards
+// them. Otherwise the destructor calls gfs_file_leave(), so they replace a file only if the process exits with status 0.
 class File {
  public:
   // `how` is the mode in which the file was opened.
-  explicit File(gfs_file* file, gfs_how how = GFS_READ) : file_(check(file), Close{how == GFS_REPLACE}) {}
+  explicit File(gfs_file* file, gfs_how how = GFS_READ) : file_(check(file), Close{how == GFS_REPLACE, std::uncaught_exceptions()}) {}
 
   std::string read(std::uint64_t offset, std::size_t size) {
     std::string bytes(size, '\0');
@@ -274,6 +274,12 @@ class File {
   void write(std::uint64_t offset, std::string_view bytes) {
     check(gfs_file_write(file_.get(), offset, bytes.data(), bytes.size()));
   }
+  // Needs GFS_APPEND, and returns the offset of the first byte.
+  std::uint64_t append(std::string_view bytes) {
+    return static_cast<std::uint64_t>(check(gfs_file_append(file_.get(), bytes.data(), bytes.size())));
+  }
+  // Returns the offset of the first byte that retention had kept at the open.
+  std::uint64_t begin() const { return static_cast<std::uint64_t>(gfs_file_begin(file_.get())); }
   void sync() { check(gfs_file_sync(file_.get())); }
   std::uint64_t size() const { return static_cast<std::uint64_t>(check(gfs_file_size(file_.get()))); }
   // Both functions act on the open file, even after a rename.
@@ -283,15 +289,24 @@ class File {
     return info;
   }
   void truncate(std::uint64_t size) { check(gfs_file_truncate(file_.get(), size)); }
-  // Syncs and closes the file, and throws on failure. The destructor ignores errors.
+  // Syncs and closes the file, and throws on failure. A failure in the destructor fails the process at its end.
   void close() { check(gfs_file_close(file_.release())); }
   // Closes the file without syncing. With GFS_REPLACE, the existing file is kept.
   void drop() { check(gfs_file_drop(file_.release())); }
 
  private:
   struct Close {
-    bool drops = false;
-    void operator()(gfs_file* file) const { drops ? gfs_file_drop(file) : gfs_file_close(file); }
+    bool replaces = false;
+    int exceptions = 0;  // that were in flight when the file was opened
+    void operator()(gfs_file* file) const {
+      if (std::uncaught_exceptions() <= exceptions) {
+        gfs_file_leave(file);
+      } else if (replaces) {
+        gfs_file_drop(file);
+      } else {
+        gfs_file_close(file);
+      }
+    }
   };
   std::unique_ptr<gfs_file, Close> file_;
 };
@@ -545,7 +560,7 @@ class Client {
   std::unique_ptr<gfs_client, Disconnect> client_;
 };
 
-}  // namespace c0
+}  // namespace c1
 }  // namespace gfs
 
 #endif

@@ -16,6 +16,7 @@ class LibraryHost final : public transfer::Host {
   void failed(std::string_view, const Error& error, std::string) override {
     if (!failure_ || error.code == Code::cancelled) failure_ = error;
   }
+  // A warning comes with a failure, with a skipped file in the totals, or with a copy that GFS_INCOMPLETE has allowed.
   void warn(std::string_view) override {}
   std::unique_ptr<transfer::ProgressSink> begin_progress(const std::string&) override {
     return std::make_unique<transfer::ProgressSink>();

@@ -18,7 +18,7 @@ gfs_info c::shown(const FileInfo& info) {
   out.gid = info.gid;
   out.type = static_cast<std::uint32_t>(info.type);
   out.replicas = info.replicas;
-  out.may_have_gaps = info.appends && (info.chunks > 1 || info.begin > 0) ? 1 : 0;
+  out.begin = info.begin;
   return out;
 }
 

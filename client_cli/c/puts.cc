@@ -37,7 +37,8 @@ Result<c::Place> c::place_at(std::string path, const std::optional<FileInfo>& th
   if (there->type == FileType::directory) return fail(Code::is_a_directory, "open {}: it is a directory", path);
   if (Result<> plain = client::refuse_special(*there); !plain) return fail(std::move(plain));
   return Place{there->path,
-               {.replace = true, .attributes = {.mode = there->mode, .uid = there->uid, .gid = there->gid}}};
+               {.replace = true, .attributes = {.mode = there->mode, .uid = there->uid, .gid = there->gid}},
+               there->inode};
 }
 
 Task<c::Place> c::place_of(Filesystem& filesystem, std::string path) {

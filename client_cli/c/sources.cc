@@ -7,8 +7,10 @@
 #include "client_cli/c/stream.h"
 #include "client_cli/client/cluster/idle_pace.h"
 #include "client_cli/client/events/event_json.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/follow.h"
 #include "client_cli/client/job_feed.h"
+#include "client_cli/client/whole/checked_file.h"
 #include "client_cli/splits/split_reader.h"
 
 namespace gfs::c {
@@ -37,13 +39,6 @@ bool is_awaited(const StreamRequest& request, const Result<T>& opened) {
   return request.waits_for_file && !opened && opened.error().code == Code::not_found;
 }
 
-// A reader may start in the middle of a record, whose rest is no reason for a report.
-client::UnframedHandler unframed_after_start(const StreamRequest& request) {
-  return [report = request.group.on_unframed, start = request.offset](std::uint64_t offset, std::uint64_t size) {
-    if (report && (start == 0 || offset != start)) report(offset, size);
-  };
-}
-
 // The records of a file, which are not acknowledged.
 class RecordSource : public Source {
  public:
@@ -68,20 +63,28 @@ class ExistingRecords final : public RecordSource {
       co_await client::wait_for_file(filesystem_, request_.path);
       co_await open();
     }
-    const std::optional<client::Record> record = co_await reader_->next();
-    co_return record && record->offset < end_ ? of_record(*record) : end_of_stream();
+    do {
+      const std::optional<client::Record> record = co_await reader_->next();
+      if (record && record->offset < end_) co_return of_record(*record);
+      if (record) break;
+    } while (co_await source_->has_more());
+    co_await source_->confirm();
+    co_return end_of_stream();
   }
 
  private:
   Task<> open() {
-    std::shared_ptr<client::File> file = co_await filesystem_.open(request_.path, client::Filesystem::Open::read);
-    end_ = file->size();
-    reader_.emplace(std::move(file), filesystem_.chunk_size(), request_.offset);
-    reader_->on_unframed(unframed_after_start(request_));
+    source_ = co_await client::CheckedFile::open(filesystem_, request_.path);
+    std::shared_ptr<client::File> file = source_->file();
+    end_ = source_->check_end() ? file->size() : UINT64_MAX;
+    co_await client::check_record_offset(file, request_.offset);
+    reader_.emplace(std::move(file), request_.offset);
+    reader_->on_unframed(request_.group.on_unframed);
   }
 
   client::Filesystem& filesystem_;
   const StreamRequest request_;
+  std::shared_ptr<client::CheckedFile> source_;
   std::optional<client::RecordReader> reader_;
   std::uint64_t end_ = 0;
 };
@@ -90,7 +93,7 @@ class FollowSource final : public RecordSource {
  public:
   FollowSource(client::Filesystem& filesystem, StreamRequest request)
       : filesystem_(filesystem), request_(std::move(request)), follower_(filesystem, request_.path, request_.offset) {
-    follower_.on_unframed(unframed_after_start(request_));
+    follower_.on_unframed(request_.group.on_unframed);
   }
 
   Task<> begin() override {
@@ -168,6 +171,8 @@ class QueueSource final : public Source {
     out.shown.tries = job.tries();
     out.path = job.path;
     out.position = job.id().text();
+    out.shown.time_ms = job.since_ms() > 0 ? job.since_ms() : filesystem_.executor().wall_now();
+    attempts().begin(job.id());
     jobs_.emplace(out.shown.id, std::move(job));
     co_return out;
   }
@@ -181,10 +186,7 @@ class QueueSource final : public Source {
   }
 
   void untaken(std::uint64_t id) override {
-    const auto found = jobs_.find(id);
-    if (found == jobs_.end()) return;
-    found->second.give_back();
-    jobs_.erase(found);
+    if (Result<client::Job> job = take(id)) job->give_back();
   }
   void stop() override { feed_.stop(); }
   Task<> flush() override { return feed_.report(); }
@@ -192,15 +194,17 @@ class QueueSource final : public Source {
     if (has_failed || !jobs_.empty()) feed_.note_failure();
   }
   Task<> leave() override {
-    for (auto& [id, job] : jobs_) job.again();  // the application has received these jobs
-    jobs_.clear();
+    while (!jobs_.empty()) take(jobs_.begin()->first)->again();  // the application has received these jobs
     co_await feed_.leave();
   }
 
  private:
+  client::JobAttempts& attempts() { return filesystem_.parts().context.jobs; }
+
   Result<client::Job> take(std::uint64_t id) {
     auto found = jobs_.extract(id);
     if (!found) return fail(Code::not_found, "this record is settled already, or of another stream");
+    attempts().end(found.mapped().id());
     return std::move(found.mapped());
   }
 

@@ -14,6 +14,7 @@
 
 namespace gfs::client {
 
+using bus::AppendKind;
 using bus::FileInfo;
 
 // Where an appended record is.
@@ -22,7 +23,9 @@ struct Appended {
   std::uint64_t offset = 0;  // in the file
   std::uint64_t length = 0;
   RequestId request;
-  bool repeat = false;  // an earlier attempt had already appended it
+  bool repeat = false;        // an earlier attempt had already appended it
+  std::uint64_t address = 0;  // internal: `offset` plus the gaps before it (bus/files/file_map.h)
+  bool expired = false;  // retention has deleted this repeat, so `offset` is only some offset before the file's begin
 };
 
 struct AppendOptions {
@@ -39,6 +42,9 @@ struct AppendOptions {
   std::uint64_t batch = 1ull << 20;  // the maximum size of a batch of records, in bytes
   std::size_t in_flight = 16;        // batches; at most 64
   std::uint32_t replicas = 0;        // if the file is created
+  // The first append to a file fixes its kind, and appends of the other kind fail with invalid_argument. A RecordWriter
+  // sets this for its appender.
+  AppendKind kind = AppendKind::raw;
 };
 
 // Each record is appended atomically, at one offset on all replicas, exactly once, in this writer's order. Several
@@ -56,6 +62,8 @@ class Appender {
  public:
   virtual ~Appender() = default;
   virtual const FileInfo& info() const = 0;
+  // Changes AppendOptions::kind. Call it before the first append.
+  virtual void set_kind(AppendKind kind) = 0;
   // At most 16 MiB. Done when every member has the record. Errors: too_large, invalid_argument (empty), and those of a
   // write. overloaded: too many records wait already; the record was not appended, and its sequence is not used again.
   virtual Task<Appended> append(Bytes record) = 0;

@@ -20,8 +20,10 @@ struct Written {
   std::uint64_t offset = 0;
   Bytes bytes;
   std::uint64_t missed = 0;  // as many bytes after the offset asked for are not kept any more
+  std::uint64_t gaps = 0;    // internal: the size of the gaps before the bytes (bus/files/file_map.h)
 };
 
+// An offset is the number of bytes before it. Reads and writes before info().begin fail with not_kept.
 // Several reads and writes may be in flight. close() and sync() wait for those that were started before.
 // Destroying a File without close() keeps what was acknowledged; the master's size may lag until the next sync.
 class File {
@@ -41,12 +43,12 @@ class File {
   // Up to `size` bytes; fewer only at the end of the file. Holes read as zeros. Checksums are verified end to end.
   // conflict: a power cut or a restore has made the file shorter.
   virtual Task<Bytes> read(std::uint64_t offset, std::uint64_t size) = 0;
-  // Sequential read with read-ahead: the next piece (at most 1 MiB), empty at the end. Gaps after sealed chunks are
-  // skipped (read() gives zeros there). conflict: the file has become shorter than size().
+  // The same, but it also fails with conflict if a truncation has made the file shorter than size().
+  virtual Task<Bytes> read_exactly(std::uint64_t offset, std::uint64_t size) = 0;
+  // Sequential read with read-ahead, from info().begin on: the next piece (at most 1 MiB), empty at the end.
+  // conflict: as for read_exactly().
   virtual Task<Bytes> next() = 0;
   virtual void seek(std::uint64_t offset) = 0;  // next() goes on there
-  // What next() gives of this range, which is at most 1 MiB of one chunk (invalid_argument).
-  virtual Task<Bytes> read_gapless(std::uint64_t offset, std::uint64_t size) = 0;
   // Committed bytes from `offset` on, whatever the size was at open(): at most 1 MiB of one chunk. Bytes that were
   // never written are skipped: the offset in the result is that of the first written byte. Empty if there are none yet.
   // Bytes that the file does not keep any more are skipped, too (Written::missed); other reads of them fail: not_kept.

@@ -54,6 +54,14 @@ Task<FileInfo> Admin::Parts::find_file(std::string path, Instant deadline, Maste
   co_return info;
 }
 
+Task<ChunkReader::End> Admin::Parts::measure(FileInfo* info, ChunkReader::For purpose, Instant deadline) {
+  if (!may_be_longer(*info)) co_return ChunkReader::End{};
+  const ChunkReader::End end = co_await reader.find_end(info->inode, info->path, info->chunks, purpose, deadline);
+  info->size = end.offset();
+  info->gaps = end.gaps;
+  co_return end;
+}
+
 Task<std::shared_ptr<File>> Filesystem::open(std::string path, Open how, std::uint32_t replicas) {
   Instant deadline = parts_->context.deadline();
   std::optional<FileInfo> info;
@@ -73,14 +81,12 @@ Task<std::shared_ptr<File>> Filesystem::open(std::string path, Open how, std::ui
   if (!info)
     info = co_await parts_->find_file(path, deadline, how == Open::read ? MasterClient::AnswerFrom::any : kMaster);
   parts_->context.layouts.drop_file(info->inode);  // an open file shows everything acknowledged before open()
-  ChunkReader::End end;
-  if (parts_->may_be_longer(*info)) {
-    ChunkReader::For purpose = how == Open::read ? ChunkReader::For::reading : ChunkReader::For::writing;
-    end = co_await parts_->reader.find_end(info->inode, info->path, info->chunks, purpose, deadline);
-    info->size = end.size;
-  }
+  const ChunkReader::For purpose = how == Open::read ? ChunkReader::For::reading : ChunkReader::For::writing;
+  const ChunkReader::End end = co_await parts_->measure(&*info, purpose, deadline);
+  FileMap map(chunk_size(), {}, info->begin, 0);
+  if (info->gaps > 0) map = co_await load_map(&parts_->context, info->inode, info->path);
   auto file = std::make_shared<OpenFile>(parts_->context, parts_->reader, parts_->writer, std::move(*info),
-                                         purpose_of_file, end);
+                                         purpose_of_file, end, std::move(map));
   if (how != Open::read && file->info().watched && !co_await claim_unless_removed(&file->claim()))
     co_return co_await open(std::move(path), how, replicas);
   co_return parts_->handles.give(std::move(file));
@@ -170,8 +176,13 @@ Task<std::shared_ptr<Appender>> Filesystem::open_appender(std::string path, Appe
   if (!info) co_await fail(std::move(info));
   std::shared_ptr<WriteClaim> claim = info->watched ? parts_->claims.of(*info) : nullptr;
   if (claim && !co_await claim_unless_removed(claim.get())) co_return co_await open_appender(std::move(path), options);
-  std::shared_ptr<FileAppender> file = parts_->appender(*info, options);
-  co_return parts_->handles.give(std::make_shared<OpenAppender>(std::move(file), std::move(*info), std::move(claim)));
+  const auto find = [parts = parts_.get(), options](const FileInfo& file, AppendKind kind) {
+    AppendOptions of_kind = options;
+    of_kind.kind = kind;
+    return parts->appender(file, of_kind);
+  };
+  co_return parts_->handles.give(
+      std::make_shared<OpenAppender>(find, options.kind, std::move(*info), std::move(claim)));
 }
 
 // Only the last chunk can have unsynced records, because a chunk is synced when it is sealed.
@@ -200,10 +211,7 @@ Task<FileInfo> Filesystem::stat(std::string path) {
   Instant deadline = parts_->context.deadline();
   bus::Stat ask{path};
   FileInfo info = co_await ask_about_path(parts_->context.master, std::move(ask), "stat " + path, deadline);
-  if (parts_->may_be_longer(info)) {
-    ChunkReader::For purpose = ChunkReader::For::stat;
-    info.size = co_await parts_->reader.current_size(info.inode, info.path, info.chunks, purpose, deadline);
-  }
+  (void)co_await parts_->measure(&info, ChunkReader::For::stat, deadline);
   co_return info;
 }
 
@@ -391,8 +399,10 @@ Task<bus::SetExpiry::Reply> Filesystem::set_expiry(bus::SetExpiry ask) {
 
 Task<bus::GetPolicy::Reply> Filesystem::policy(std::string path) {
   bus::GetPolicy ask{path};
-  co_return co_await ask_about_path(parts_->context.master, std::move(ask), "policy of " + path,
-                                    parts_->context.deadline());
+  bus::GetPolicy::Reply reply =
+      co_await ask_about_path(parts_->context.master, std::move(ask), "policy of " + path, parts_->context.deadline());
+  reply.begin -= std::exchange(reply.expired_gaps, 0);
+  co_return reply;
 }
 
 Task<FileInfo> Filesystem::set_replicas(std::string path, std::uint32_t replicas) {
@@ -402,7 +412,7 @@ Task<FileInfo> Filesystem::set_replicas(std::string path, std::uint32_t replicas
 }
 
 Task<FileInfo> Filesystem::truncate(std::string path, std::uint64_t size) {
-  bus::Truncate ask{path, size};
+  bus::Truncate ask{.path = path, .size = size, .gapless = true};
   FileInfo info =
       co_await change_path(parts_->context.master, std::move(ask), "truncate " + path, parts_->context.deadline());
   parts_->context.layouts.drop_file(info.inode);
@@ -464,8 +474,11 @@ Task<bus::TakeRecords::Reply> Filesystem::take_records(bus::TakeRecords ask) {
 }
 
 Task<bus::ListGroups::Reply> Filesystem::groups() {
-  co_return co_await parts_->context.master.ask(bus::ListGroups{}, "list groups", parts_->context.deadline(),
-                                                MasterClient::AnswerFrom::master);
+  const bus::ListGroups ask;
+  bus::ListGroups::Reply reply =
+      co_await parts_->context.master.ask(ask, "list groups", parts_->context.deadline(), kMaster);
+  for (bus::ListGroups::Group& group : reply.groups) group.frontier -= std::exchange(group.gaps, 0);
+  co_return reply;
 }
 
 Task<> Filesystem::remove_group(InodeId file, std::string group) {

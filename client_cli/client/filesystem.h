@@ -115,8 +115,6 @@ class Filesystem : public Admin {
   // What a mount shows of a file or directory, beyond stat(). Links are not followed.
   struct Details {
     std::int64_t ctime_ns = 0;
-    std::uint64_t gapless_size = 0;  // as of the last sync
-    FileMap gapless;                 // translates offsets without gaps to those that File::read() takes
     std::vector<bus::ExtendedAttribute> xattrs;
     std::uint32_t links = 0;
   };
@@ -170,7 +168,7 @@ class Filesystem : public Admin {
   // Sets when the files below a directory expire, and returns how much is about to go.
   Task<bus::SetExpiry::Reply> set_expiry(bus::SetExpiry ask);
   Task<> set_expected(bus::SetExpected ask);
-  Task<bus::GetPolicy::Reply> policy(std::string path);
+  Task<bus::GetPolicy::Reply> policy(std::string path);  // `begin` is an offset
   Task<FileInfo> set_replicas(std::string path, std::uint32_t replicas);
   // Events after a position (bus::ReadEvents). Subscriber calls this repeatedly.
   Task<bus::ReadEvents::Reply> read_events(bus::ReadEvents ask);
@@ -181,7 +179,7 @@ class Filesystem : public Admin {
   Task<bus::ListCursors::Reply> cursors();
   // Groups of consumers that share the records of a file (GroupConsumer).
   Task<bus::TakeRecords::Reply> take_records(bus::TakeRecords ask);
-  Task<bus::ListGroups::Reply> groups();
+  Task<bus::ListGroups::Reply> groups();  // each frontier is an offset
   Task<> remove_group(InodeId file, std::string group);
   // A fresh, unique id.
   ClientId new_client();

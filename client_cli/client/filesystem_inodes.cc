@@ -7,12 +7,10 @@ namespace gfs::client {
 Task<Filesystem::Details> Filesystem::details(std::string path) {
   Context& context = parts_->context;
   const FileInfo info = co_await stat_at_master(path);
-  bus::MountLook ask{.inode = info.inode, .wants = bus::MountLook::kGaps | bus::MountLook::kXattrs};
+  bus::MountLook ask{.inode = info.inode, .wants = bus::MountLook::kXattrs};
   bus::MountLook::Reply reply =
       co_await context.master.ask(std::move(ask), "stat " + path, context.deadline(), MasterClient::AnswerFrom::master);
-  co_return Details{reply.record.ctime_ns, reply.record.size,
-                    FileMap(chunk_size(), reply.gaps, reply.begin, reply.expired_gaps), std::move(reply.xattrs),
-                    static_cast<std::uint32_t>(reply.record.links)};
+  co_return Details{reply.record.ctime_ns, std::move(reply.xattrs), static_cast<std::uint32_t>(reply.record.links)};
 }
 
 Task<> Filesystem::set_xattr(std::string path, std::string name, std::optional<std::string> value) {

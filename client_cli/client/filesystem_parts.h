@@ -3,7 +3,7 @@
 //   filesystem.cc         files, names, trash, snapshots, events
 //   admin.cc              servers, repair, masters, keys
 //   filesystem_packs.cc   small files, in packs
-//   filesystem_inodes.cc  ctime, extended attributes and gapless offsets
+//   filesystem_inodes.cc  ctime and extended attributes
 #pragma once
 
 #include <map>
@@ -32,14 +32,15 @@ struct Admin::Parts {
 
   // Whether acknowledged bytes may be missing from the master's size: the file's chunks have room for more.
   bool may_be_longer(const FileInfo& info) const {
-    return info.type == FileType::file && !info.packed && info.size < info.chunks * context.master.chunk_size();
+    return info.type == FileType::file && !info.packed &&
+           info.end_address() < info.chunks * context.master.chunk_size();
   }
 
   std::shared_ptr<FileAppender> appender(const FileInfo& info, const AppendOptions& options) {
     auto made = [&] { return std::make_shared<FileAppender>(context, writer, info, options, appends.of(info)); };
     const bool own_sequences = !options.client.nil() || options.next_sequence != 1;
     if (own_sequences) return made();
-    std::weak_ptr<FileAppender>& shared = appenders[{info.inode, options.batch, options.in_flight}];
+    std::weak_ptr<FileAppender>& shared = appenders[{info.inode, options.batch, options.in_flight, options.kind}];
     std::shared_ptr<FileAppender> file = shared.lock();
     if (!file) {
       file = made();
@@ -48,6 +49,9 @@ struct Admin::Parts {
     }
     return file;
   }
+
+  // Adds the acknowledged bytes that the master has not heard of to `info`.
+  Task<ChunkReader::End> measure(FileInfo* info, ChunkReader::For purpose, Instant deadline);
 
   // Looks up the file for open(), and follows links.
   Task<FileInfo> find_file(std::string path, Instant deadline, MasterClient::AnswerFrom from);
@@ -77,7 +81,8 @@ struct Admin::Parts {
   ChunkWriter writer;
   PackWriter packs{context};
   UnsyncedAppends appends{context, writer};
-  std::map<std::tuple<InodeId, std::uint64_t, std::size_t>, std::weak_ptr<FileAppender>> appenders;  // shared ones
+  // The appenders that are shared.
+  std::map<std::tuple<InodeId, std::uint64_t, std::size_t, AppendKind>, std::weak_ptr<FileAppender>> appenders;
   AppendClaims claims{context};
   Handles handles;
 };

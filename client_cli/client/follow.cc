@@ -47,7 +47,7 @@ Task<> wait_for_file(Filesystem& filesystem, std::string path) {
 }
 
 Follower::Follower(Filesystem& filesystem, std::string path, std::uint64_t offset)
-    : filesystem_(filesystem), path_(std::move(path)), at_(offset), given_(offset) {}
+    : filesystem_(filesystem), path_(std::move(path)), given_offset_(offset) {}
 
 Follower::~Follower() = default;
 
@@ -71,14 +71,18 @@ Task<> Follower::begin() {
   position_ = now.next;
   opened_ = filesystem_.executor().now();
   file_ = std::static_pointer_cast<OpenFile>(std::move(file));  // every File of a Filesystem is one
+  at_ = given_ = file_->map().stored_size(given_offset_.value_or(0));
   // The offset is from before a truncation, a power cut or a restore.
-  if (at_ > file_->size() && !file_->in_doubt()) cut_to_ = file_->size();
+  if (at_ > file_->end_address() && !file_->in_doubt()) cut_to_ = file_->end_address();
   tasks_.spawn(watch_file());
 }
 
-void Follower::seek(std::uint64_t offset) {
-  at_ = given_ = offset;
-  delivered_.cut(offset);
+void Follower::seek_address(std::uint64_t address) {
+  at_ = given_ = address;
+  given_offset_.reset();
+  if (address == 0) given_offset_ = 0;
+  overtaken_ = false;
+  delivered_.cut(address);
   growing_ = false;
   gap_ = Instant::max();
   note();
@@ -87,6 +91,8 @@ void Follower::seek(std::uint64_t offset) {
 void Follower::forget() { file_->context().layouts.drop_file(inode()); }
 
 InodeId Follower::inode() const { return file_->info().inode; }
+
+std::shared_ptr<File> Follower::file() const { return file_; }
 
 ChunkAt Follower::chunk() const { return {file_->info().inode, static_cast<std::uint32_t>(at_ / chunk_size()), path_}; }
 
@@ -106,41 +112,56 @@ Task<Followed> Follower::next() {
 Task<std::optional<Followed>> Follower::now() {
   co_await begin();
   if (error_) co_await fail(Error(*error_));
-  if (std::optional<Followed> cut = take_cut()) co_return cut;
+  if (cut_to_) {
+    std::optional<Followed> cut = co_await take_cut();
+    if (cut) co_return cut;
+  }
   if (settled_ != reasons_) {
     const std::uint64_t reasons = reasons_;
     Result<Bytes> got = co_await read().outcome();
     const bool gone = !got && removed_ && got.error().code == Code::not_found;  // purged from the trash, too
     if (!got && !gone) co_await fail(std::move(got));
     if (got && !got->empty()) {
-      const std::uint64_t offset = at_;
+      const std::uint64_t address = at_, offset = at_ - gaps_, after = offset + got->size();
+      const std::uint64_t skipped = given_offset_ ? offset - std::min(offset, *given_offset_) : at_ - given_;
+      const std::uint64_t missed = std::exchange(overtaken_, false) ? skipped : 0;
       at_ += got->size();
       given_ = at_;
+      given_offset_ = after;
       // A short piece ends where the chunk ends at the moment: watch_chunk() notices when there is more. After a sealed
       // chunk or a hole, another one may follow already.
       const bool whole = at_ % kFragmentMax == 0 || at_ % chunk_size() == 0;
-      delivered_.note(offset, *got, !whole, chunk_size());
-      const bool is_last = file_->size() <= (at_ / chunk_size() + 1) * chunk_size();
+      delivered_.note(address, *got, !whole, chunk_size());
+      const bool is_last = file_->end_address() <= (at_ / chunk_size() + 1) * chunk_size();
       if (!whole && growing_ && is_last && !awaits_write_) settled_ = reasons;
-      co_return Followed{Followed::What::bytes, offset, at_, std::move(*got), std::exchange(missed_, 0)};
+      co_return Followed{Followed::What::bytes, offset, after, std::move(*got), missed, {address, at_}};
     }
     if (cut_to_) co_return co_await now();
     settled_ = reasons;
   }
-  if (removed_ && settled_ == reasons_ && !awaits_write_)
-    co_return Followed{Followed::What::removed, given_, given_, {}};
-  co_return std::nullopt;
+  if (!removed_ || settled_ != reasons_ || awaits_write_) co_return std::nullopt;
+  const std::uint64_t end = given_offset_.value_or(file_->map().shown_size(given_));
+  co_return Followed{Followed::What::removed, end, end, {}, 0, {given_, given_}};
 }
 
-std::optional<Followed> Follower::take_cut() {
-  if (!cut_to_) return std::nullopt;
-  const std::uint64_t size = *std::exchange(cut_to_, std::nullopt);
-  at_ = std::min(at_, size);
-  if (size >= given_) return std::nullopt;
-  given_ = size;
+// A truncation leaves the gaps before the new end as they were, so a later map translates it.
+Task<std::optional<Followed>> Follower::take_cut() {
+  FileMap map;
+  if (cut_to_ < given_ && given_offset_ != given_) {
+    Result<FileMap> loaded = co_await load_map(&file_->context(), inode(), path_).outcome();
+    if (!loaded && loaded.error().code != Code::not_found) co_await fail(std::move(loaded));
+    map = loaded.value_or(file_->map());
+  }
+  const std::uint64_t end = std::exchange(cut_to_, std::nullopt).value_or(given_);
+  at_ = std::min(at_, end);
+  if (end >= given_) co_return std::nullopt;
+  const std::uint64_t size = map.shown_size(end);
+  given_ = end;
+  given_offset_ = size;
+  overtaken_ = false;
   gap_ = Instant::max();
-  delivered_.cut(size);
-  return Followed{Followed::What::cut, size, size, {}};
+  delivered_.cut(end);
+  co_return Followed{Followed::What::cut, size, size, {}, 0, {end, end}};
 }
 
 Task<ChunkReader::Now> Follower::look_again(Instant deadline) {
@@ -158,7 +179,7 @@ Task<Bytes> Follower::read() {
     const std::uint64_t begin = co_await file_->reader().begin_of(inode(), path_, file_->context().deadline());
     if (begin <= at_) co_return std::move(got);
     PROBE("a follower was overtaken by the begin of its file");
-    missed_ += begin - at_;
+    overtaken_ = true;
     at_ = begin;
     gap_ = Instant::max();
   }
@@ -185,6 +206,7 @@ Task<Bytes> Follower::read_kept() {
         checked_ = version;
       }
       gap_ = Instant::max();
+      gaps_ = got.gaps;
       co_return got.bytes.slice(0, settled);
     }
     // As in OpenFile::read_written: the end that was read may be out of date.
@@ -200,7 +222,7 @@ Task<Bytes> Follower::read_kept() {
     // flight, each for at most an operation's deadline. Chunks that the file had at open() share one such wait,
     // and need none if its writer had closed it.
     const std::uint64_t next = (at.index + std::uint64_t{1}) * chunk_size();
-    const bool is_old = file_->size() >= next + chunk_size();
+    const bool is_old = file_->end_address() >= next + chunk_size();
     if (!got.sealed && (!is_old || file_->info().incomplete)) {
       if (gap_ == Instant::max()) gap_ = (is_old ? opened_ : context.executor.now()) + context.settings.deadline;
       if (context.executor.now() < gap_) co_return Bytes();
@@ -306,7 +328,8 @@ bool Follower::take(const bus::Event& event) {
     path_ = event.target + path_.substr(event.path.size());
     return true;
   }
-  if (event.kind == "file.truncated" && itself) cut_to_ = std::min(event.size, cut_to_.value_or(event.size));
+  if (event.kind == "file.truncated" && itself)
+    cut_to_ = std::min(event.size + event.gaps, cut_to_.value_or(UINT64_MAX));
   const bool removed = (event.kind == "file.removed" && itself) || (event.kind == "dir.removed" && above);
   doubted_ = doubted_ || removed || event.kind == "epoch.began";
   file_->context().layouts.drop_file(inode);
@@ -328,7 +351,13 @@ Task<> Follower::look_for_file() {
 }
 
 RecordFollower::RecordFollower(Filesystem& filesystem, std::string path, std::uint64_t offset)
-    : filesystem_(filesystem), follower_(filesystem, std::move(path), offset), offset_(offset) {}
+    : filesystem_(filesystem), follower_(filesystem, std::move(path), offset), unchecked_(offset) {}
+
+Task<> RecordFollower::begin() {
+  co_await follower_.begin();
+  if (unchecked_ != 0) co_await check_record_offset(follower_.file(), unchecked_);
+  unchecked_ = 0;
+}
 
 Task<Followed> RecordFollower::next() {
   while (true) {
@@ -338,12 +367,12 @@ Task<Followed> RecordFollower::next() {
   }
 }
 
-void RecordFollower::seek(std::uint64_t offset) {
-  if (reader_ && reader_->skip_to(offset)) return;
+void RecordFollower::seek_address(std::uint64_t address) {
+  if (reader_ && reader_->skip_to_address(address)) return;
   reader_.reset();
   end_.reset();
-  follower_.seek(offset);
-  offset_ = offset;
+  follower_.seek_address(address);
+  address_ = address;
 }
 
 void RecordFollower::forget() {
@@ -353,9 +382,10 @@ void RecordFollower::forget() {
   end_.reset();
 }
 
-void RecordFollower::begin_at(std::uint64_t offset) {
+// The reader learns its offset from the first bytes. Until then it needs its position only for skip_to_address().
+void RecordFollower::begin_at(std::uint64_t address) {
   auto source = [this](std::uint64_t) { return more(); };
-  reader_.emplace(filesystem_.executor(), std::move(source), filesystem_.chunk_size(), offset);
+  reader_.emplace(filesystem_.executor(), std::move(source), address);
   reader_->on_unframed([this](std::uint64_t from, std::uint64_t size) {
     const std::uint64_t end = from + size;
     if (!on_unframed_ || end <= reported_to_) return;
@@ -366,17 +396,18 @@ void RecordFollower::begin_at(std::uint64_t offset) {
 
 Task<std::optional<Followed>> RecordFollower::now() {
   if (!reader_) {
-    co_await follower_.begin();  // gives the chunk size
-    begin_at(offset_);
+    co_await begin();
+    begin_at(address_);
   }
   std::optional<Record> record = co_await reader_->next();
   if (record) {
-    co_return Followed{Followed::What::bytes, record->offset, record->after, std::move(record->bytes), record->missed};
+    co_return Followed{Followed::What::bytes,    record->offset, record->after,
+                       std::move(record->bytes), record->missed, record->addresses};
   }
   std::optional<Followed> end = std::exchange(end_, std::nullopt);
   if (end && end->what == Followed::What::cut) {
     reported_to_ = std::min(reported_to_, end->offset);
-    begin_at(end->offset);
+    begin_at(end->addresses.from);
   }
   co_return end;
 }
@@ -386,7 +417,7 @@ Task<Written> RecordFollower::more() {
   std::optional<Followed> news = co_await follower_.now();
   if (!news) co_return Written{};
   if (news->what == Followed::What::bytes) {
-    co_return Written{news->offset, std::move(news->bytes), news->missed};
+    co_return Written{news->offset, std::move(news->bytes), news->missed, news->addresses.from - news->offset};
   }
   end_ = std::move(news);
   co_return Written{};

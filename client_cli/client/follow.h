@@ -43,6 +43,7 @@ struct Followed {
   std::uint64_t after = 0;   // where the next bytes may begin
   Bytes bytes;
   std::uint64_t missed = 0;  // before `bytes`: as many were not given, because the file does not keep them any more
+  bus::RecordRange addresses = {};  // internal: of `offset` and `after`, as in Record
 };
 
 // Waits until there is a file or directory at `path`. The errors are those of opening it, except not_found.
@@ -63,13 +64,14 @@ class Follower {
 
   // Opens the file, if no other call has done so.
   Task<> begin();
-  // Continues from this offset.
-  void seek(std::uint64_t offset);
+  // Continues from this address, after begin().
+  void seek_address(std::uint64_t address);
   // The caller learned elsewhere that the file was truncated: drops the cached layouts of its chunks.
   void forget();
 
   const std::string& path() const { return path_; }  // the file's current path
   InodeId inode() const;                             // after begin()
+  std::shared_ptr<File> file() const;                // the same
 
  private:
   ChunkAt chunk() const;
@@ -80,7 +82,7 @@ class Follower {
   Task<Bytes> read_kept();
   // Asks the master about the chunk. Sets cut_to_ if the file has lost bytes before the position.
   Task<ChunkReader::Now> look_again(Instant deadline);
-  std::optional<Followed> take_cut();
+  Task<std::optional<Followed>> take_cut();
   // Waits until more of this chunk is committed, or the chunk is sealed, or its version has changed.
   Task<> watch_chunk();
   // Handles the master's events of the file, until it is removed.
@@ -98,12 +100,14 @@ class Follower {
   std::shared_ptr<OpenFile> file_;  // after begin()
   Instant opened_;
 
-  // State.
+  // State. Positions are addresses, unless their name says otherwise.
   std::string path_;
-  std::uint64_t at_;              // where to read next
-  std::uint64_t given_;           // the end of the bytes given so far; between it and at_ is a gap
-  std::uint64_t missed_ = 0;      // bytes that were let go before they were given; not reported yet
-  bool growing_ = false;          // the chunk at at_ exists and may grow
+  std::uint64_t at_ = 0;                       // where to read next
+  std::uint64_t given_ = 0;                    // the end of the bytes given so far; between it and at_ is a gap
+  std::optional<std::uint64_t> given_offset_;  // of given_; unknown after seek_address()
+  std::uint64_t gaps_ = 0;                     // before the bytes that were read last
+  bool overtaken_ = false;                     // the bytes after given_ have expired
+  bool growing_ = false;                       // the chunk at at_ exists and may grow
   Instant gap_ = Instant::max();  // later chunks exist; bytes that are still missing here at this time are a gap
   bus::EventPosition position_;   // of the latest event that was handled
   bool caught_up_ = false;        // there was no event after position_
@@ -125,30 +129,31 @@ class Follower {
 // The same for records that a RecordWriter wrote: a RecordReader that waits.
 class RecordFollower {
  public:
-  // `offset`: as RecordReader's.
+  // `offset`: as RecordReader's. The first call fails as check_record_offset() does.
   RecordFollower(Filesystem& filesystem, std::string path, std::uint64_t offset = 0);
 
   Task<Followed> next();
   Task<std::optional<Followed>> now();
   Task<> wait() { return follower_.wait(); }
 
-  Task<> begin() { return follower_.begin(); }
-  // Continues from `offset` (as above). Records that were given before may be given again.
-  void seek(std::uint64_t offset);
-  // As Follower::forget(). Drops the bytes that were read ahead, too. Call seek() next.
+  Task<> begin();
+  // For groups: continues from the address of a record, after begin(). Records may be given again.
+  void seek_address(std::uint64_t address);
+  // As Follower::forget(). Drops the bytes that were read ahead, too. Call seek_address() next.
   void forget();
   const std::string& path() const { return follower_.path(); }
   InodeId inode() const { return follower_.inode(); }
-  // As RecordReader::on_unframed(). Bytes that are read again after seek() are not reported again.
+  // As RecordReader::on_unframed(). Bytes that are read again are not reported again.
   void on_unframed(UnframedHandler handler) { on_unframed_ = std::move(handler); }
 
  private:
   Task<Written> more();
-  void begin_at(std::uint64_t offset);
+  void begin_at(std::uint64_t address);
 
   Filesystem& filesystem_;
   Follower follower_;
-  std::uint64_t offset_;  // where the next reader begins
+  std::uint64_t unchecked_;    // the offset that the caller gave, or 0 once it is checked
+  std::uint64_t address_ = 0;  // of the last seek
   std::optional<RecordReader> reader_;
   std::optional<Followed> end_;  // news that ended the bytes for the reader
   UnframedHandler on_unframed_;

@@ -102,10 +102,10 @@ Task<std::vector<Job>> GroupConsumer::take_jobs(std::size_t most) {
   bus::RecordRange range = taken.range;
   for (Record& record : taken.records) {
     const bool last = &record == &taken.records.back();
-    range.to = last ? taken.range.to : record.after;
-    const ClientId id = job_id(record.offset);
+    range.to = last ? taken.range.to : record.addresses.to;
+    const ClientId id = job_id(record.addresses.from);
     std::int64_t since_ms = taken.tries > 1 ? taken.since_ms : 0;
-    if (record.offset < repeats_to_)
+    if (record.addresses.from < repeats_to_)
       since_ms = since_ms == 0 ? repeats_since_ms_ : std::min(since_ms, repeats_since_ms_);
     opened.push_back(open_job(std::move(record), range, taken.tries, id, since_ms));
     range.from = range.to;
@@ -140,9 +140,9 @@ Task<GroupConsumer::Taken> GroupConsumer::some(std::size_t most, As as) {
       continue;
     }
     // Synced records need not wait for a sync of later ones, which is impossible while the cluster cannot write.
-    if (records.front().after <= seen.synced)
-      std::erase_if(records, [&seen](const Record& one) { return one.after > seen.synced; });
-    const bus::RecordRange range{seen.frontier, records.back().after};
+    if (records.front().addresses.to <= seen.synced)
+      std::erase_if(records, [&seen](const Record& one) { return one.addresses.to > seen.synced; });
+    const bus::RecordRange range{seen.frontier, records.back().addresses.to};
     const Result<bus::TakeRecords::Reply> taken = co_await take(range, 1).outcome();
     if (!taken && taken.error().code == Code::too_large) {
       PROBE("too many ranges of records are in work");
@@ -173,7 +173,7 @@ Task<std::optional<GroupConsumer::Taken>> GroupConsumer::take_over(bus::RecordRa
     if (as == As::jobs) {
       const auto tries = static_cast<std::uint32_t>(taken.tries);
       mine.tries = tries + 1;
-      mine.range.to = std::min(range.to, mine.records.back().after);
+      mine.range.to = std::min(range.to, mine.records.back().addresses.to);
       if (mine.range.to < range.to) ledger().note({{mine.range.to, range.to}, bus::Fate::again, tries});
     }
     const bus::TakeRecords::Reply still = co_await take(mine.range, as == As::jobs ? mine.tries : 0);
@@ -194,11 +194,11 @@ Task<std::optional<GroupConsumer::Taken>> GroupConsumer::take_over(bus::RecordRa
 
 // The whole range is in the file, so records that are not there at once will come soon.
 Task<std::vector<Record>> GroupConsumer::read(bus::RecordRange range, std::size_t most) {
-  reader_->seek(range.from);
+  reader_->seek_address(range.from);
   read_to_.reset();
   const Instant until = filesystem().executor().now() + settings().lease;
   std::vector<Record> records;
-  while (records.empty() || (records.back().after < range.to && records.size() < most)) {
+  while (records.empty() || (records.back().addresses.to < range.to && records.size() < most)) {
     std::optional<Followed> one = co_await reader_->now();
     if (!one) {
       co_await with_deadline(filesystem().executor(), until, "read the records of another consumer", reader_->wait());
@@ -206,17 +206,17 @@ Task<std::vector<Record>> GroupConsumer::read(bus::RecordRange range, std::size_
     }
     if (one->what == Followed::What::removed) co_await fail(Code::not_found, "{} was removed", reader_->path());
     if (one->what == Followed::What::cut) co_await fail(Code::unavailable, "{} was truncated", reader_->path());
-    if (one->missed > 0 && one->offset >= range.to) {
+    if (one->missed > 0 && one->addresses.from >= range.to) {
       log::warn("records_not_kept", {{"path", reader_->path()}, {"from", range.from}, {"to", range.to}});
     }
-    if (one->offset >= range.to) break;
-    records.push_back({one->offset, one->after, std::move(one->bytes), one->missed});
+    if (one->addresses.from >= range.to) break;
+    records.push_back({one->offset, one->after, std::move(one->bytes), one->missed, one->addresses});
   }
   co_return records;
 }
 
 Task<std::vector<Record>> GroupConsumer::read_new(std::uint64_t frontier, std::size_t most) {
-  if (read_to_ != frontier) reader_->seek(frontier);
+  if (read_to_ != frontier) reader_->seek_address(frontier);
   read_to_ = frontier;
   std::vector<Record> records;
   std::size_t bytes = 0;
@@ -231,8 +231,8 @@ Task<std::vector<Record>> GroupConsumer::read_new(std::uint64_t frontier, std::s
       break;
     }
     bytes += news.bytes.size();
-    read_to_ = news.after;
-    records.push_back({news.offset, news.after, std::move(news.bytes), news.missed});
+    read_to_ = news.addresses.to;
+    records.push_back({news.offset, news.after, std::move(news.bytes), news.missed, news.addresses});
   }
   co_return records;
 }
@@ -259,9 +259,9 @@ Task<> GroupConsumer::acknowledge() {
   co_await check_redone(std::exchange(redone_, false));
 }
 
-ClientId GroupConsumer::job_id(std::uint64_t offset) const {
+ClientId GroupConsumer::job_id(std::uint64_t address) const {
   std::string text = settings().group;
-  for (const std::uint64_t number : {reader_->inode().value, generation_, offset}) put(text, number);
+  for (const std::uint64_t number : {reader_->inode().value, generation_, address}) put(text, number);
   return job_id_of(std::move(text));
 }
 

@@ -13,7 +13,8 @@
 //
 // Delivery is at least once: records that a consumer does not acknowledge within its lease, because it died or lost its
 // connection, go to another one. A consumer renews the lease of what next() gave by itself. Consumers may come and go
-// at any time; the master remembers which records are done (bus/messages/client/group.h).
+// at any time; the master remembers which records are done (bus/messages/client/group.h). Ranges and job ids
+// come from the addresses of records, so they are the same in every release.
 //
 // Used on the Filesystem's thread. One call of next(), acknowledge(), jobs() and leave() at a time. The Filesystem
 // outlives it.
@@ -57,7 +58,7 @@ class GroupConsumer : public JobSource {
 
   Task<std::vector<Job>> take_jobs(std::size_t most) override;
   Task<> send_report() override;
-  ClientId job_id(std::uint64_t offset) const;
+  ClientId job_id(std::uint64_t address) const;
   // Appends of this client were lost, so the records of next() so far are redelivered.
   void redeliver_records();
   Task<> begin();

@@ -48,7 +48,7 @@ Task<> Job::read_content(std::function<Result<>(const Bytes&)> sink) const {
   const bus::MountLook::Reply& found = reader.found();
   const bool is_other =
       file.revision >= 0 && (found.writes.revision != file.revision || found.record.size != file.size);
-  if (read && !is_other && !is_being_rewritten(found.writes)) {
+  if (read && !is_other && !is_about_to_change(found.writes)) {
     read = co_await reader.read_all(std::move(sink)).outcome();
     if (read) co_return;
   }

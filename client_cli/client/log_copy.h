@@ -1,14 +1,15 @@
-// Copies an appended file (a log) so that every byte keeps its offset, and every gap after a sealed chunk stays a gap.
+// Copies an appended file (a log) so that every byte keeps its address, and every gap stays a gap
+// (bus/files/file_map.h). The source comes from open_by_address().
 //
 //   std::unique_ptr<LogWriter> copy = co_await LogWriter::open(target, "/sites/yard/log");
 //   while (true) {
 //     Written piece = co_await read_log(*source, copy->end());
 //     if (piece.bytes.empty()) break;
-//     co_await copy->append(piece.offset, std::move(piece.bytes));
+//     co_await copy->append(piece.offset, std::move(piece.bytes), piece.gaps);
 //   }
 //   co_await copy->sync();
 //
-// The length of the copy is the only position. Each append names the offset that it must get, and the primary rejects
+// The length of the copy is the only position. Each append names the address that it must get, and the primary rejects
 // it if the file ends elsewhere. Neither a crash nor a second writer can therefore duplicate a record.
 //
 // Used on the thread of the Filesystem, which outlives the writer.
@@ -39,12 +40,13 @@ class LogWriter {
   ~LogWriter();
 
   const FileInfo& info() const;
-  // The offset after the last byte, including the appends that are in flight.
+  // The address after the last byte, including the appends that are in flight.
   std::uint64_t end() const { return end_; }
 
-  // Appends at most 16 MiB atomically. `offset` is end() or the start of a later chunk. Returns as soon as the bytes
-  // fit into the window, so an error may be reported by a later call.
-  Task<> append(std::uint64_t offset, Bytes bytes);
+  // Appends at most 16 MiB atomically. `address` is end() or the start of a later chunk. Returns as soon as the bytes
+  // fit into the window, so an error may be reported by a later call. With `gaps`, as in Written, a copy that begins
+  // at a later chunk gets the offsets of its source too.
+  Task<> append(std::uint64_t address, Bytes bytes, std::uint64_t gaps = 0);
   // Returns when the file up to the present end() is on the disks of its servers, and the master knows that size.
   Task<> sync();
 
@@ -52,13 +54,13 @@ class LogWriter {
   struct Writing;
 
   // Waits for the outcome of an append, and records it.
-  Task<> settle(std::uint64_t offset, Future<Appended> appended);
-  // Turns a conflict into `sealed` if no append can ever get this offset.
-  Task<Error> explain(Error error, std::uint64_t offset);
-  // Syncs the file up to `end`, and returns the offset at which the chunk with that end really ends.
+  Task<> settle(std::uint64_t address, Future<Appended> appended);
+  // Turns a conflict into `sealed` if no append can ever get this address.
+  Task<Error> explain(Error error, std::uint64_t address);
+  // Syncs the file up to `end`, and returns the address at which the chunk with that end really ends.
   Task<std::uint64_t> sync_through(std::uint64_t end);
   // Seals the last chunk at end(), and continues in the chunk with this index.
-  Task<> skip_to(std::uint32_t index);
+  Task<> skip_to(std::uint32_t index, std::uint64_t gaps);
 
   const std::shared_ptr<OpenFile> file_;
   std::uint64_t end_;

@@ -1,7 +1,9 @@
 #include "client_cli/client/record_reader.h"
 
+#include <ranges>
 #include <utility>
 
+#include "client_cli/client/io/open_file.h"
 #include "client_cli/client/record_format.h"
 
 namespace gfs::client {
@@ -10,7 +12,51 @@ namespace {
 
 constexpr std::size_t kTurn = 4 << 20;  // bytes searched before other tasks run
 
+bool has_header(std::string_view bytes) {
+  return bytes.size() >= kRecordHeader && record_at(bytes.substr(0, kRecordHeader)).what != RecordFound::What::nothing;
+}
+
+// A record's `after` need not be at another record, in a file that has other bytes too.
+Task<bool> ends_record(std::shared_ptr<File> file, std::uint64_t offset) {
+  const std::uint64_t most = std::min<std::uint64_t>(offset - file->info().begin, kRecordHeader + kRecordMax);
+  for (std::uint64_t size = 0; size < most;) {
+    size = std::min(most, std::max(kBlockSize, 16 * size));
+    const Bytes before = co_await file->read(offset - size, size);
+    const std::string_view bytes = before.view();
+    for (std::size_t at = next_magic(bytes, 0); at < bytes.size(); at = next_magic(bytes, at + 1)) {
+      const std::string_view rest = bytes.substr(at);
+      if (has_header(rest) && record_at(rest.substr(0, kRecordHeader)).size == rest.size()) co_return true;
+    }
+  }
+  co_return false;
+}
+
+Task<bool> is_record_border(std::shared_ptr<File> file, std::uint64_t offset) {
+  if (offset <= file->info().begin || offset == file->size()) co_return true;
+  const Bytes next = co_await file->read(offset, kRecordHeader);
+  if (has_header(next.view())) co_return true;
+  co_return co_await ends_record(std::move(file), offset);
+}
+
+Task<bool> is_valid_start(std::shared_ptr<File> file, std::uint64_t offset) {
+  if (offset <= file->size()) co_return co_await is_record_border(std::move(file), offset);
+  const std::uint64_t converted = static_cast<const OpenFile&>(*file).map().shown_size(offset);
+  if (converted > file->size() || file->in_doubt()) co_return true;
+  const bool is_old = co_await is_record_border(std::move(file), converted);
+  co_return !is_old;
+}
+
 }  // namespace
+
+Task<> check_record_offset(std::shared_ptr<File> file, std::uint64_t offset) {
+  Result<bool> valid = co_await is_valid_start(file, offset).outcome();
+  if (!valid && valid.error().code != Code::not_kept) co_await fail(std::move(valid));
+  if (valid.value_or(true)) co_return;
+  co_await fail(Code::invalid_argument,
+                "no record of {} begins at offset {}; if gfs 0.7.0 or earlier gave that offset, convert it with "
+                "`gfs-cli stat --old-offset`",
+                file->info().path, offset);
+}
 
 Task<std::optional<Record>> RecordReader::next() {
   while (true) {
@@ -19,6 +65,7 @@ Task<std::optional<Record>> RecordReader::next() {
     if (!buffered().empty() && found.what == RecordFound::What::record) {
       Bytes bytes = Bytes::copy_of(buffered().data() + kRecordHeader, found.size - kRecordHeader);
       Record record{begin_, begin_ + found.size, std::move(bytes), std::exchange(missed_, 0)};
+      record.addresses = {address_of(record.offset), address_of(record.after - 1) + 1};
       drop(found.size);
       report_unframed();
       co_return record;
@@ -32,11 +79,10 @@ Task<std::optional<Record>> RecordReader::next() {
     Written piece = co_await more();
     missed_ += std::exchange(piece.missed, 0);
     const bool at_end = piece.bytes.empty();
-    const bool chunk_ended =
-        !at_end && piece.offset / chunk_size_ != begin_ / chunk_size_ && piece.offset != begin_ + buffered().size();
-    if (chunk_ended && !buffered().empty()) later_ = piece;
-    if (at_end || (chunk_ended && !buffered().empty())) {
-      // Appends are atomic: an unfinished record is no record if another one follows it, or if a gap does.
+    const bool interrupted = !at_end && !buffered().empty() && piece.offset != begin_ + buffered().size();
+    if (interrupted) later_ = piece;
+    if (at_end || interrupted) {
+      // Appends are atomic: an unfinished record is no record if another one follows it, or if a hole does.
       std::size_t hidden = buffered().empty() ? 0 : co_await later_record();
       if (at_end && hidden == buffered().size()) {
         report_unframed();
@@ -45,22 +91,38 @@ Task<std::optional<Record>> RecordReader::next() {
       skip(hidden);
       continue;
     }
-    if (buffered().empty()) begin_ = piece.offset;
-    if (used_ > 0) {
-      buffer_.erase(0, used_);
-      used_ = 0;
-    }
-    buffer_.append(piece.bytes.view());
+    add(piece);
   }
 }
 
-bool RecordReader::skip_to(std::uint64_t offset) {
+void RecordReader::add(const Written& piece) {
+  if (buffered().empty()) {
+    begin_ = piece.offset;
+    runs_.clear();
+  }
+  buffer_.erase(0, std::exchange(used_, 0));
+  buffer_.append(piece.bytes.view());
+  if (runs_.empty() || runs_.back().gaps != piece.gaps) runs_.push_back({piece.offset, piece.gaps});
+  while (runs_.size() > 1 && runs_[1].offset <= begin_) runs_.pop_front();
+}
+
+std::uint64_t RecordReader::address_of(std::uint64_t offset) const {
+  return offset + std::prev(std::ranges::upper_bound(runs_, offset, {}, &Run::offset))->gaps;
+}
+
+bool RecordReader::skip_to_address(std::uint64_t address) {
   const std::uint64_t first = begin_ - used_;
-  if (offset < first || offset - first > buffer_.size()) return false;
-  used_ = offset - first;
-  begin_ = offset;
-  report_unframed();
-  return true;
+  std::uint64_t end = first + buffer_.size();
+  for (const Run& run : runs_ | std::views::reverse) {
+    if (address >= std::max(first, run.offset) + run.gaps && address <= end + run.gaps) {
+      begin_ = address - run.gaps;
+      used_ = begin_ - first;
+      report_unframed();
+      return true;
+    }
+    end = run.offset;
+  }
+  return false;
 }
 
 Task<Written> RecordReader::more() {

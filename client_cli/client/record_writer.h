@@ -12,7 +12,9 @@ namespace gfs::client {
 
 class RecordWriter {
  public:
-  explicit RecordWriter(std::shared_ptr<Appender> appender) : appender_(std::move(appender)) {}
+  explicit RecordWriter(std::shared_ptr<Appender> appender) : appender_(std::move(appender)) {
+    appender_->set_kind(AppendKind::records);
+  }
 
   // At most kRecordMax bytes; may be empty. Offset and length in the result are those of the frame.
   Task<Appended> append(std::string_view bytes) {

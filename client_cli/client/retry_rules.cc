@@ -56,7 +56,7 @@ Task<std::uint64_t> retry_dead_letters(Filesystem& filesystem, std::string direc
   if (!dead_letter.empty()) {
     std::shared_ptr<File> file = co_await filesystem.open(dead_letter, Filesystem::Open::read);
     end = file->size();
-    letters.emplace(std::move(file), filesystem.chunk_size(), 0);
+    letters.emplace(std::move(file));
   }
   Context& context = filesystem.parts().context;
   std::uint64_t files = 0;

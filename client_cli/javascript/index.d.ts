@@ -48,6 +48,8 @@ export interface Info {
   name: string;
   type: "file" | "dir" | "link";
   size: number;
+  /** The offset of the first byte that retention has not deleted. */
+  begin: number;
   /** The modification time in milliseconds since the Unix epoch. */
   mtimeMs: number;
   mtime: Date;
@@ -107,14 +109,14 @@ export class Client implements AsyncDisposable {
   /** Sets the modification time. A number is in milliseconds since the Unix epoch, like `mtimeMs`. */
   utime(path: string, mtime: Date | number): Promise<void>;
 
-  /** Reads a whole file, as a mount shows it. */
-  get(path: string): Promise<Buffer>;
-  get(path: string, encoding: BufferEncoding): Promise<string>;
+  /** Reads a whole file, or the part that retention has kept. */
+  get(path: string, options?: ReadOptions & { encoding?: undefined }): Promise<Buffer>;
+  get(path: string, encoding: BufferEncoding | (ReadOptions & { encoding: BufferEncoding })): Promise<string>;
   /**
-   * Reads up to `size` bytes, or by default to the end of the file. Without `offset`, it returns the bytes that a mount
-   * shows. With an offset, even 0, the gaps of an appended file count, and read as zeros.
+   * Reads up to `size` bytes, or by default to the end of the file. Without `offset`, it starts at the first byte that
+   * retention has kept.
    */
-  read(path: string, offset?: number, size?: number): Promise<Buffer>;
+  read(path: string, offset?: number, size?: number, options?: ReadOptions): Promise<Buffer>;
   /**
    * Creates or atomically replaces a whole file, so readers never see partial contents. `data` may be a stream.
    * Resolves to the number of bytes written.
@@ -138,20 +140,20 @@ export class Client implements AsyncDisposable {
    * an existing directory is merged. Links in a tree are copied as links. A failure does not stop the other entries.
    */
   upload(local: string, target: string, options?: CopyOptions): Promise<Totals>;
-  /** The same from the cluster to this machine. */
-  download(source: string, local: string, options?: CopyOptions): Promise<Totals>;
-  /** The same within the cluster. The data passes through this process; snapshot() clones without copying. */
-  copy(source: string, target: string, options?: CopyOptions): Promise<Totals>;
   /**
-   * Opens a file for repeated reads or writes. `flags` defaults to "r". With that flag, `gapless` leaves the gaps of an
-   * appended file out of the data, the offsets and the size, as a mount does. A file of framed records always keeps
-   * its gaps, also in get() and read(). If `gapless` is not given, the first read of a gap emits a warning.
+   * The same from the cluster to this machine. A file that its writer has not closed fails with "conflict", unless
+   * `incomplete` is set.
    */
-  open(path: string, flags?: Flags, options?: { gapless?: boolean }): Promise<File>;
+  download(source: string, local: string, options?: CopyOptions & ReadOptions): Promise<Totals>;
+  /** The same within the cluster. The data passes through this process; snapshot() clones without copying. */
+  copy(source: string, target: string, options?: CopyOptions & ReadOptions): Promise<Totals>;
+  /** Opens a file for repeated reads or writes. `flags` defaults to "r". */
+  open(path: string, flags?: Flags, options?: ReadOptions): Promise<File>;
   createReadStream(path: string, options?: ReadStreamOptions): Readable & { readonly path: string };
   /**
-   * With flag "w", the file appears when the stream has finished, and the existing file is kept if the stream fails or
-   * is never ended. With the other flags, all replicas have the data when the callback of a write is called.
+   * With flag "w", the file appears when the stream has finished, and the existing file is kept if the stream fails.
+   * A stream that is never ended is stored if the process exits with status 0, unless something waits for it to finish.
+   * With the other flags, all replicas have the data when the callback of a write is called.
    */
   createWriteStream(
     path: string,
@@ -162,7 +164,7 @@ export class Client implements AsyncDisposable {
    * Appends a record atomically and exactly once, and resolves to its offset. A missing file is created. Concurrent
    * appends are batched and keep the order of the calls. Records are framed for follow() and consume(), so the file is
    * not plain text. After an error with `mayHaveHappened`, calling it again may create a duplicate, unless the
-   * record has an id.
+   * record has an id. A file that has received raw appends, as with flag "a", fails with "invalid_argument".
    */
   append(path: string, record: Bytes, id?: RecordId): Promise<number>;
   /** Resolves when the records that have been appended to the file are synced to disk. */
@@ -243,7 +245,7 @@ export interface Totals {
 
 /**
  * With an id, a repeated append() resolves to the first offset and appends nothing, even in another process. The
- * cluster remembers the last 64 records of a writer for at least an hour. An older sequence fails with
+ * cluster remembers the last 64 records of a writer for about an hour. An older sequence fails with
  * "record_expired".
  */
 export interface RecordId {
@@ -251,7 +253,10 @@ export interface RecordId {
   writer: string;
   /** At least 1, and higher for each new record of this writer in this file. Gaps are allowed. */
   sequence: number;
-  /** A time before the first attempt. With it, a retry fails with "record_expired" if the writer may be forgotten. */
+  /**
+   * A time before the record's first attempt, which a retry must repeat. A retry fails with "record_expired" if the
+   * writer may be forgotten. It is required, unless `writer` is the id of a job that this client has not yet settled.
+   */
   since?: Date | number;
 }
 
@@ -407,12 +412,13 @@ export interface Status {
 }
 
 /**
- * - `r` reads the file as it was when it was opened.
+ * - `r` reads one version of the file, and notices when it grows. After an overwrite, reads fail with "conflict".
  * - `r+` reads and writes an existing file.
- * - `w` writes a new file, which atomically replaces any existing file when it is closed.
+ * - `w` writes a new file, which atomically replaces any existing file when it is closed. A file that is never closed
+ *   appears if the process exits with status 0.
  * - `wx` creates a file, and fails with "already_exists" if it exists.
- * - `a` reads and writes, and creates a missing file. write() continues at the end. This mode is for a single writer;
- *   use append() for concurrent writers.
+ * - `a` reads and appends, beside any number of other writers, and creates a missing file. Each write() of up to 16 MiB
+ *   stays in one piece. A file that holds the records of append() fails with "invalid_argument".
  */
 export type Flags = "r" | "r+" | "w" | "w+" | "wx" | "wx+" | "a" | "a+";
 
@@ -420,17 +426,20 @@ export class File implements AsyncDisposable {
   private constructor();
   readonly path: string;
   readonly flags: Flags;
+  /** The offset of the first byte that retention had kept when the file was opened. */
+  readonly begin: number;
   readonly closed: boolean;
   size(): Promise<number>;
   /** Describes the open file, even after a rename. `name` is the name under which it was opened. */
   stat(): Promise<Info>;
   /** Shrinks the open file or extends it with zeros, even after a rename. `size` defaults to 0. */
   truncate(size?: number): Promise<void>;
-  /** Reads up to `size` bytes at `offset`. Without `size`, it reads to the end of the file. */
+  /** Reads up to `size` bytes at `offset`, which defaults to `begin`. Without `size`, it reads to the end of the file. */
   read(offset?: number, size?: number): Promise<Buffer>;
   /**
    * Writes at `offset`. Without an offset, it waits for the previous write and continues after it, or at the same
    * position if that write failed. Resolves when all replicas have the data. Do not modify `data` until then.
+   * With flag "a" there is no offset, and repeating a failed write stores it once.
    */
   write(data: Bytes, offset?: number): Promise<number>;
   /** Resolves when all written data is synced to disk. */
@@ -440,18 +449,22 @@ export class File implements AsyncDisposable {
   /** Closes the file without syncing. With flag "w", the existing file is kept. */
   drop(): Promise<void>;
   /**
-   * Calls close(). With flag "w" it calls drop() instead, because an exception may have left the file incomplete, so
-   * you must call close() explicitly to keep the new contents.
+   * Calls close(). With flag "w" it warns and calls drop() instead, because an exception may have left the file
+   * incomplete. You must call close() explicitly to keep the new contents.
    */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-export interface ReadStreamOptions {
+export interface ReadOptions {
+  /** Returns whatever the file has, also while it is being rewritten, instead of failing with "conflict". */
+  incomplete?: boolean;
+}
+
+export interface ReadStreamOptions extends ReadOptions {
+  /** Default: the first byte that retention has kept. */
   start?: number;
   /** The offset of the last byte to read (inclusive), as in node:fs. */
   end?: number;
-  /** As in open(). Default: true, unless `start` or `end` is given. */
-  gapless?: boolean;
   encoding?: BufferEncoding;
   highWaterMark?: number;
   signal?: AbortSignal;
@@ -514,6 +527,8 @@ export interface Job extends Record {
   again(delayMs?: number): Promise<void>;
   /** A UUID that is the same in every attempt. It can serve as the `writer` of a result. */
   id: string;
+  /** The `since` for a result that another client appends under `id`. */
+  since: Date;
 }
 
 export interface Event {

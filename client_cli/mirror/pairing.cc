@@ -82,7 +82,7 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   const bool continues =
       cursor_ && report_.id == marker_.id && !restored && cursor_->at.epoch == now.epoch && !cursor_->lapsed;
   bool needs_scan =
-      !continues || marker_.target_epoch != identity_.epoch || (!marker_.gapless && !target_.has_chunks());
+      !continues || marker_.target_epoch != identity_.epoch || (!marker_.has_offsets && !target_.has_chunks());
   if (MUTANT("lapse_ignored") && cursor_ && cursor_->lapsed) needs_scan = false;
   if (cursor_ && cursor_->lapsed) PROBE("a mirror's cursor had lapsed");
   if (restored) marker_.hold(executor_.wall_now());
@@ -96,7 +96,7 @@ Task<bus::EventPosition> Pairing::establish(Random& random) {
   // A file that was overwritten in place after the backup has its new bytes with its old mtime.
   if (has_new_epoch || lost_writes) marker_.verified_ms = 0;
   if (marker_.verified_ms == 0) target_.distrust_cache();
-  marker_.gapless = true;
+  marker_.has_offsets = true;
   marker_.source_epoch = now.epoch;
   marker_.target_epoch = identity_.epoch;
   if (process_.number == 0) process_.number = marker_.process + 1;

@@ -181,9 +181,7 @@ Task<> Reconciler::reconcile_file(Entry source, std::optional<Entry> there, Work
     work.doubt = Doubt::changed;
   const bool was_closed =
       !source.log && !source.incomplete && ((there && there->incomplete) || copiers_.open_copies.has(work.name));
-  // The size does not show whether the copy on a disk has the gaps of a log.
-  const bool may_have_gaps = source.log && source.size > context_.chunk_size() && !context_.target.has_chunks();
-  const bool equal = looks_equal && work.doubt == Doubt::none && !work.has_companion && !was_closed && !may_have_gaps;
+  const bool equal = looks_equal && work.doubt == Doubt::none && !work.has_companion && !was_closed;
   if (equal && (listed || !source.log)) co_return co_await context_.update_unread(std::move(source), *std::move(there));
   if (source.log && there && (source.has_xattrs || there->has_xattrs))
     co_await context_.copy_xattrs(co_await context_.source.xattrs(work.name), work.name);

@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "base/probe.h"
+#include "client_cli/mirror/copy/log_comparison.h"
 
 namespace gfs::mirror {
 
@@ -71,7 +72,8 @@ Task<bool> Renames::rename_file(Rename rename, Entry old, std::optional<Entry> r
   } else {
     const std::string path = co_await context_.source.path_of_file(rename.inode);
     if (path.empty()) co_return false;
-    const std::unique_ptr<ClusterFile> file = co_await ClusterFile::open(context_.source.filesystem(), path);
+    const std::unique_ptr<ClusterFile> file =
+        co_await ClusterFile::open(context_.source.filesystem(), path, positions_in(context_.target));
     if (!file || (replaced && replaced->size > 0 && co_await is_copy_of(*replaced, *file))) co_return false;
     matches = MUTANT("rename_unchecked") || co_await is_copy_of(old, *file);
     open = file->info().incomplete && !file->info().appends;
@@ -112,9 +114,7 @@ Task<> Renames::drop_old_name(std::string name, InodeId inode) {
 
 Task<bool> Renames::is_copy_of(Entry there, ClusterFile& file) {
   if (there.type != FileType::file || !there.special.empty()) co_return false;
-  if (file.info().appends)
-    co_return co_await is_start_of(context_.target, there.name, file, co_await LogLayout::of(context_.target, file),
-                                   false);
+  if (file.info().appends) co_return co_await is_start_of(context_.target, there.name, file, false);
   co_return transfer::same_content(entry_of("", file.info()), there);
 }
 

@@ -40,12 +40,11 @@ Task<> Invalidator::run() {
   }
 }
 
-Task<bool> Invalidator::root_found() {
+Task<> Invalidator::root_found() {
   while (services_.nodes.root().value == 0) {
     if (root_error_) co_await fail(*root_error_);
     co_await root_known_.wait();
   }
-  co_return writable_;
 }
 
 // The mount stays with its directory when that is renamed. If the directory is gone, it takes the one at the source.
@@ -67,7 +66,7 @@ Task<> Invalidator::find_root() {
   if (reply.record.type != bus::FileType::directory)
     co_await fail(Code::not_a_directory, "{} is not a directory", source_);
   if (!reply.path.empty()) path_ = reply.path;
-  writable_ = reply.writable;
+  services_.session.set_reader(!reply.writable);
   connection.note_activity();
   position_ = position_after(reply.stamp);
   invalidate_all(reply.stamp);

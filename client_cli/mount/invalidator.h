@@ -24,9 +24,8 @@ class Invalidator {
 
   // Finds the directory, and follows its events forever.
   Task<> run();
-  // Waits until the directory has been found; fails while that is impossible. Returns whether the key allows
-  // changes.
-  Task<bool> root_found();
+  // Waits until the directory has been found; fails while that is impossible.
+  Task<> root_found();
   Task<> catch_up();
 
   // As in Session::Observer.
@@ -54,7 +53,6 @@ class Invalidator {
   // State.
   std::string path_;  // follows the directory when it is renamed
   bus::EventPosition position_;
-  bool writable_ = false;
   std::optional<Error> root_error_;
   WaitList<> root_known_;
 };

@@ -73,6 +73,7 @@ enum class XattrMode : std::uint8_t { any, create, replace, remove };
 struct Opened {
   HandleId handle = 0;
   bool keep_pages = false;  // the kernel's pages of the file are still valid
+  bool is_direct = false;   // reads must bypass the pages
 };
 
 struct Created {

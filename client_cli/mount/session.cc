@@ -76,6 +76,7 @@ Task<> Session::close() {
 }
 
 Task<Session::Applied> Session::submit(MountStep step, Duration delay, std::uint64_t epoch) {
+  if (is_reader_ && step.kind != MountStep::Kind::lock) co_await fail(Code::read_only, "the key has the role reader");
   note_activity();
   if (step.time_ns == 0) step.time_ns = connection_.time_ns();
   std::erase_if(waiting_, [](const Waiting& one) { return one.promise.abandoned(); });
@@ -199,7 +200,7 @@ Task<> Session::poll(std::uint64_t mount) {
     polls_idly_ = false;
     if (!reply && reply.error().code == Code::not_found) {
       lose_locks(0);
-      group_.spawn(open());  // without a session, removed files do not wait for this mount
+      if (!is_reader_) group_.spawn(open());  // without a session, removed files do not wait for this mount
       co_return;
     }
     if (!reply) {

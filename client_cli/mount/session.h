@@ -54,6 +54,9 @@ class Session {
 
   // Opens the session, unless it is open. read_only: the key does not allow one.
   Task<> open();
+  // With a reader's key, the only steps are shared locks; others fail with read_only. The first lock opens the session.
+  bool is_reader() const { return is_reader_; }
+  void set_reader(bool is_reader) { is_reader_ = is_reader; }
   Task<> close();
   // Cancels its tasks, which may refer to the observer.
   void stop() { group_.cancel(); }
@@ -107,7 +110,7 @@ class Session {
   std::uint64_t last_batch_ = 0, finished_batch_ = 0;
   Instant lease_end_{};
   std::uint64_t poll_task_ = 0;
-  bool polls_idly_ = false;
+  bool is_reader_ = false, polls_idly_ = false;
   bool sending_ = false, closed_ = false;
   std::deque<Waiting> waiting_;
   std::set<InodeId> returning_;

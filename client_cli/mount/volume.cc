@@ -25,7 +25,7 @@ MountStep step_of(MountStep::Kind kind, DirectoryEntry entry) {
 
 Task<> open_session(Invalidator* invalidator, Session* session, Executor* executor) {
   while (!co_await invalidator->root_found().outcome()) co_await executor->sleep(1s);
-  if (co_await invalidator->root_found()) co_await session->open();
+  if (!session->is_reader()) co_await session->open();
 }
 
 Task<> wait_for(Future<void> done) { co_await std::move(done); }
@@ -54,7 +54,7 @@ Volume::Parts::Parts(Executor& executor, Random& random, bus::Bus& bus, Kernel& 
 }
 
 Task<Node*> Volume::Parts::node(NodeId id) {
-  if (nodes.root().value == 0) (void)co_await invalidator.root_found();
+  if (nodes.root().value == 0) co_await invalidator.root_found();
   Node* found = nodes.find(id);
   if (found == nullptr) co_await fail(Code::stale_version, "inode {} has not been looked up", InodeId{id});
   co_return found;
@@ -76,6 +76,8 @@ Task<bus::MountLook::Reply> Volume::Parts::look(Node* node, std::uint32_t wants)
 Status Volume::Parts::status_of(const Node& node) const {
   InodeRecord record = node.record;
   Duration valid = nodes.fresh_for(node);
+  record.size = without_hidden(record.size, record);
+  record.holes = without_hidden(record.holes, record);
   if (node.has_counted_holes()) record.holes += node.holes->bytes;
   if (const std::shared_ptr<OpenFiles::Shared> shared = files.find(record.inode)) {
     shared->file.show_in(record);
@@ -182,7 +184,8 @@ Volume::Volume(Executor& executor, Random& random, bus::Bus& bus, Kernel& kernel
 Volume::~Volume() = default;
 
 Task<std::string> Volume::connected() {
-  (void)co_await parts_->invalidator.root_found();
+  co_await parts_->invalidator.root_found();
+  if (parts_->session.is_reader()) co_return std::string("the key has the role reader");
   const Result<> opened = co_await parts_->session.open().outcome();
   if (!opened && opened.error().code == Code::read_only) co_return opened.error().message;
   co_await Result<>(opened);
@@ -276,10 +279,16 @@ Task<Status> Volume::status(NodeId node, ThreadId thread) {
   }
   if (shared) co_await shared->check_status(thread);
   const Status status = parts.show(*found, thread);
-  if (!parts.kernel.is_growing(node)) co_return status;
+  // The kernel passes this size to the caller, but does not take it if an append overlaps the request.
+  const bool has_appender_and_reader =
+      shared && shared->has_appended && shared->writers > 0 && shared->handles > shared->writers;
+  if (!parts.kernel.is_growing(node) && !(has_appender_and_reader && status.size > found->kernel_floor))
+    co_return status;
   if (shared) co_await parts.sizes.raise(shared.get());  // the kernel discards this reply
   co_await parts.kernel.pages_dropped();                 // so that the kernel can take the size from its next request
-  co_return parts.show(*found, thread);
+  Status latest = parts.show(*found, thread);
+  if (has_appender_and_reader) latest.size = std::min(latest.size, std::max(status.size, found->kernel_floor));
+  co_return latest;
 }
 
 Task<bus::MountLook::Space> Volume::space() {

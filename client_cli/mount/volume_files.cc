@@ -173,7 +173,9 @@ Task<bus::MountLook::Reply> Volume::Parts::look_for_open(const Node* file, std::
   // The primary chooses the offsets in a log, so an appender need not wait for its size after a restore.
   if (writes && !(only_appends && file->record.appends)) ask.wants |= bus::MountLook::kOpenToWrite;
   if (file->pages) ask.known_ctime_ns = file->pages->reported.ctime_ns;
-  co_return co_await leased.look(std::move(ask));
+  bus::MountLook::Reply reply = co_await leased.look(std::move(ask));
+  if (reply.more_gaps) co_await client::complete_gaps(&connection.context, &reply);
+  co_return reply;
 }
 
 Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread, bool only_appends) {
@@ -201,7 +203,9 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread, bool only_a
   if (is_between_versions) found->pages.reset();
   if (!in_use && found->pages != PagesVersion{ContentVersion::of(reply->record), reply->writes.revision})
     found->padded = false;  // the open drops all pages
-  co_await parts.kernel.prepare_open(found, std::max(reply->record.size, in_use ? in_use->file.size() : 0), thread);
+  const std::uint64_t size =
+      std::max(without_hidden(reply->record.size, reply->record), in_use ? in_use->file.size() : 0);
+  co_await parts.kernel.prepare_open(found, size, thread);
   const HandleId id = ++parts.last_handle;
   OpenFiles::Shared& shared = *parts.files.open(id, *found, writes).shared;
   shared.file.view().adopt(*reply);
@@ -211,12 +215,17 @@ Task<Opened> Volume::open(NodeId node, bool writes, ThreadId thread, bool only_a
     parts.kernel.invalidate_attributes(node);
   if (found->record.links == 0 || !parts.nodes.is_fresh(*found)) parts.files.keep_if_removed(shared);
   shared.has_pages = true;
-  const Opened opened{id, std::exchange(found->pages, version) == version};
+  // The page with the first retained byte of a log cannot be filled.
+  const bool is_direct = !writes && found->record.begin > hidden_bytes(found->record);
+  const Opened opened{id, std::exchange(found->pages, version) == version, is_direct};
   const auto undo = [id, found](OpenFiles* files) {
     found->pages.reset();
     files->release(id);
   };
   std::unique_ptr<OpenFiles, decltype(undo)> unless_opened(&parts.files, undo);
+  // The master may lack acknowledged appends. Another handle's size may be a second old, and copy_file_range() ends at
+  // the kernel's size without asking for it.
+  if (!writes && found->record.appends && shared.needs_measuring()) co_await shared.file.view().measure_now();
   if (shared.file.size() > found->kernel_floor) {
     co_await parts.sizes.raise(&shared);
     co_await parts.kernel.prepare_open(found, shared.file.size(),

@@ -68,7 +68,6 @@ Task<> Volume::punch(HandleId handle, std::uint64_t offset, std::uint64_t size, 
 Task<> Volume::zero(HandleId handle, std::uint64_t offset, std::uint64_t size, ThreadId thread) {
   const OpenFiles::Handle* open = co_await parts_->files.handle(handle);
   PageGuard pages(parts_->group, open->shared);
-  // The extension comes first, because a quota may refuse it.
   co_await parts_->extend(open, offset + size);
   co_await punch(handle, offset, size, thread);
   pages.succeeded();

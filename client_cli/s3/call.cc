@@ -43,8 +43,8 @@ Task<Object> Call::require_object(std::string bucket, std::string key, client::O
 Task<HttpResponse> repeat_after_races(Call& call, Handler handler) {
   for (int round = 1;; ++round) {
     Result<HttpResponse> response = co_await handler(call).outcome();
-    const bool raced =
-        !response && (response.error().code == Code::conflict || response.error().code == Code::not_found);
+    const Code code = response ? Code::ok : response.error().code;
+    const bool raced = code == Code::conflict || code == Code::not_found || code == Code::not_kept;
     if (!raced || round == kRacesMax) co_return std::move(response);
   }
 }

@@ -7,7 +7,7 @@
 //   ranges   |-------|--------|---|
 //   lines    aa      bbbbb cc ddd
 //
-// All offsets leave out the gaps, as those of a mount do (FileMap). Pure.
+// Pure.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,6 @@
 #include <set>
 
 #include "client_cli/client/filesystem_parts.h"
-#include "client_cli/client/io/lost_data.h"
 #include "client_cli/client/special_files.h"
 #include "client_cli/client/whole/version_reader.h"
 #include "client_cli/splits/split_reader.h"
@@ -21,10 +20,12 @@ class SplitPlanner {
   Task<std::vector<PlannedSplit>> divide_file(std::string path, InodeId inode = {}) {
     const Measured found = co_await measure(std::move(path), inode);
     const std::uint64_t chunk_size = filesystem_.chunk_size();
+    const std::uint64_t start = co_await start_of(found.file);
+    co_await check_count(count_ + fewest_splits(found.file.size - start), found.file.path);
     std::vector<PlannedSplit> splits;
     std::vector<bus::ChunkLayout> page;
     std::uint64_t page_end = 0;
-    for (std::uint64_t at = co_await start_of(found); at < found.file.size;) {
+    for (std::uint64_t at = start; at < found.file.size;) {
       const std::uint64_t index = found.map.locate(at).offset / chunk_size;
       if (index >= page_end) {
         page = co_await locate(found.file, index);
@@ -32,11 +33,8 @@ class SplitPlanner {
       }
       const std::uint64_t rest = std::min(found.file.size, found.map.shown_size((index + 1) * chunk_size)) - at;
       const std::uint64_t length = options_.size == 0 ? rest : std::min(rest, options_.size);
-      if (++count_ > kSplitsMax)
-        co_await fail(Code::too_large, "{}: one call returns at most {} splits; choose larger splits or fewer files",
-                      found.file.path, kSplitsMax);
+      co_await check_count(++count_, found.file.path);
       PlannedSplit one{{found.file, options_.unit, at, at + length}, at, length, {}};
-      if (options_.unit == SplitUnit::records) one.offset = found.map.locate(at).offset;
       if (const auto chunk = std::ranges::find(page, index, &bus::ChunkLayout::index); chunk != page.end())
         one.members = chunk->members;
       splits.push_back(std::move(one));
@@ -92,6 +90,19 @@ class SplitPlanner {
     FileMap map;
   };
 
+  // A million splits take most of a small machine's memory, so the sizes are checked before any split is made.
+  std::uint64_t fewest_splits(std::uint64_t bytes) const {
+    const std::uint64_t chunk_size = filesystem_.chunk_size();
+    const std::uint64_t longest = options_.size == 0 ? chunk_size : std::min(options_.size, chunk_size);
+    return (bytes + longest - 1) / longest;
+  }
+
+  static Result<> check_count(std::uint64_t splits, const std::string& path) {
+    if (splits <= kSplitsMax) return {};
+    return fail(Code::too_large, "{}: one call returns at most {} splits; choose larger splits or fewer files", path,
+                kSplitsMax);
+  }
+
   // Writers such as Spark use these names for markers and unfinished output.
   static bool is_input(const FileInfo& info, const std::string& top) {
     const std::string path = info.path.substr(top == "/" ? 0 : top.size());
@@ -101,11 +112,15 @@ class SplitPlanner {
 
   Task<std::vector<Input>> list_inputs(std::string top) {
     std::vector<Input> inputs;
+    std::uint64_t splits = 0;
     std::string after;
     do {
       bus::ListTree::Reply page = co_await filesystem_.tree_page(top, after);
       for (bus::ListTree::Entry& entry : page.entries) {
-        if (is_input(entry.info, top)) inputs.push_back({std::move(entry.info.path), entry.info.inode});
+        if (!is_input(entry.info, top)) continue;
+        splits += fewest_splits(entry.info.size - std::min(entry.info.size, entry.info.begin));
+        co_await check_count(splits, top);
+        inputs.push_back({std::move(entry.info.path), entry.info.inode});
       }
       if (inputs.size() > kSplitsMax)
         co_await fail(Code::too_large, "{}: one call divides at most {} files", top, kSplitsMax);
@@ -119,10 +134,6 @@ class SplitPlanner {
     SplitReader reader(filesystem_, {file, SplitUnit::lines, file.size, file.size});
     co_await reader.open();
     co_return file.size - (co_await reader.read_line_start()).size();
-  }
-
-  FileMap map_of(const bus::MountLook::Reply& found) const {
-    return {filesystem_.chunk_size(), found.gaps, found.begin, found.expired_gaps};
   }
 
   Task<Measured> measure(std::string path, InodeId inode) {
@@ -148,7 +159,9 @@ class SplitPlanner {
                      .appends = found.record.appends,
                      .may_grow = (found.record.appends && !found.record.read_only) || found.writes.being_written};
     if (file.appends) co_await include_unsynced(&file, &version);
-    FileMap map = map_of(version.found());
+    bus::MountLook::Reply latest = version.found();
+    co_await complete_gaps(&context_, &latest);
+    FileMap map = map_of(filesystem_.chunk_size(), latest);
     file.first = map.shown_size(map.begin());
     co_return Measured{std::move(file), std::move(map)};
   }
@@ -157,25 +170,23 @@ class SplitPlanner {
   Task<> include_unsynced(Split::File* file, VersionReader* version) {
     const ChunkReader::End end = co_await filesystem_.parts().reader.find_end(
         file->inode, file->path, version->found().record.chunks, ChunkReader::For::reading, context_.deadline());
-    if (end.lost) co_await fail(client::lost_data_error(fmt::format("the last chunk of {} is lost", file->path)));
+    if (end.in_doubt && (end.lost || file->may_grow)) co_await fail(client::unknown_end_error(file->path, end.lost));
     bus::MountLook again{.inode = file->inode, .wants = bus::MountLook::kGaps};
     co_await version->open_now(std::move(again), VersionReader::Use::attributes);
     co_await file->check_unchanged(version->found());
-    file->size = map_of(version->found()).shown_size(end.size);
+    file->size = end.offset();
     file->loss_stamp = end.loss_stamp;
   }
 
-  Result<std::uint64_t> start_of(const Measured& found) const {
+  Result<std::uint64_t> start_of(const Split::File& file) const {
     const std::uint64_t offset = options_.offset;
-    if (offset == 0) return found.file.first;
-    const bool counts_gaps = options_.unit == SplitUnit::records;
-    const std::uint64_t start = counts_gaps ? found.map.shown_size(offset) : offset;
-    if (counts_gaps ? offset < found.map.begin() : start < found.file.first)
+    if (offset == 0) return std::min(file.first, file.size);
+    if (offset < file.first)
       return fail(Code::not_kept, "retention has deleted offset {} of {}; offset 0 starts at the first retained byte",
-                  offset, found.file.path);
-    if (start > found.file.size)
-      return fail(Code::conflict, "{} ends before offset {}: it was truncated or replaced", found.file.path, offset);
-    return start;
+                  offset, file.path);
+    if (offset > file.size)
+      return fail(Code::conflict, "{} ends before offset {}: it was truncated or replaced", file.path, offset);
+    return offset;
   }
 
   Task<std::vector<bus::ChunkLayout>> locate(Split::File file, std::uint64_t index) {

@@ -23,8 +23,7 @@ struct SplitOptions {
 
 struct PlannedSplit {
   Split split;
-  // The range as programs see it. The offsets of records count the gaps, like those of RecordReader. Those of lines
-  // end before an unfinished last line.
+  // The range as programs see it. That of lines ends before an unfinished last line.
   std::uint64_t offset = 0, length = 0;
   std::vector<bus::Member> members;  // none for a hole
 };

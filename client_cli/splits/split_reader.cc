@@ -19,14 +19,15 @@ bool starts_with_header(std::string_view bytes) {
 }  // namespace
 
 Task<> SplitReader::open() {
-  const bus::MountLook::Reply found = co_await look(bus::MountLook::kGaps);
-  map_ = FileMap(filesystem_.chunk_size(), found.gaps, found.begin, found.expired_gaps);
-  co_await check_kept(split_.begin);
   Admin::Parts& parts = filesystem_.parts();
+  bus::MountLook::Reply found = co_await look(bus::MountLook::kGaps);
+  co_await complete_gaps(&parts.context, &found);
+  map_ = map_of(filesystem_.chunk_size(), found);
+  co_await check_kept(split_.begin);
   parts.context.layouts.drop_file(split_.file.inode);
-  FileInfo info{.path = split_.file.path, .size = map_.stored_size(split_.file.size), .inode = split_.file.inode};
-  file_ =
-      std::make_shared<OpenFile>(parts.context, parts.reader, parts.writer, std::move(info), OpenFile::For::reading);
+  FileInfo info{.path = split_.file.path, .size = split_.file.size, .inode = split_.file.inode};
+  file_ = std::make_shared<OpenFile>(parts.context, parts.reader, parts.writer, std::move(info), OpenFile::For::reading,
+                                     ChunkReader::End(), map_);
 }
 
 Task<std::optional<Record>> SplitReader::next() {
@@ -68,16 +69,15 @@ Task<std::optional<Record>> SplitReader::next_lines() {
 
 Task<std::optional<Record>> SplitReader::next_record() {
   if (!frames_) {
-    const std::uint64_t start = map_.locate(co_await find_record_start()).offset;
-    frames_.emplace(filesystem_.executor(), std::bind_front(&SplitReader::read_frames, this), filesystem_.chunk_size(),
-                    start);
+    const std::uint64_t start = co_await find_record_start();
+    frames_.emplace(filesystem_.executor(), std::bind_front(&SplitReader::read_frames, this), start);
     frames_->on_unframed(std::bind_front(&SplitReader::report_unframed, this));
   }
   while (at_ < split_.end && divisible_) {
     std::optional<Record> record = co_await frames_->next();
     if (!record) break;
     divisible_ = check_border_in(*record);
-    const std::uint64_t after = map_.shown_size(record->after);
+    const std::uint64_t after = record->after;
     at_ = std::max(at_, after);
     if (divisible_ && after > split_.begin && after <= split_.end) co_return record;
   }
@@ -103,7 +103,7 @@ Task<std::string> SplitReader::read_line_start() {
 }
 
 // A record may contain bytes that look like frames, so a reader cannot start at the next magic. An append never spans
-// two chunks. In a copy without gaps it can, and the reader goes back by the longest record: whatever it takes for a
+// two chunks. In a copy of the file it can, and the reader goes back by the longest record: whatever it takes for a
 // frame there ends before the range.
 Task<std::uint64_t> SplitReader::find_record_start() {
   if (MUTANT("split_starts_at_next_frame")) co_return split_.begin;
@@ -120,7 +120,8 @@ Task<std::uint64_t> SplitReader::find_record_start() {
 
 // The reader of the next chunk is deceived if a copy was appended to, and has an inner frame exactly at the border.
 Result<> SplitReader::check_border_in(const Record& record) const {
-  const std::uint64_t before = filesystem_.chunk_size() - record.offset % filesystem_.chunk_size();
+  const FileMap::Run run = map_.locate(record.offset);
+  const std::uint64_t before = std::min(run.size, filesystem_.chunk_size() - run.offset % filesystem_.chunk_size());
   const bool spans_chunks = before >= kRecordHeader && record.offset + before < record.after;
   if (!split_.file.appends || !spans_chunks || !starts_with_header(record.bytes.view().substr(before - kRecordHeader)))
     return {};
@@ -131,23 +132,21 @@ Result<> SplitReader::check_border_in(const Record& record) const {
 }
 
 // Only the bytes after the range can show whether a header near its end starts a record.
-Task<Written> SplitReader::read_frames(std::uint64_t stored) {
-  const std::uint64_t offset = map_.shown_size(stored);
+Task<Written> SplitReader::read_frames(std::uint64_t offset) {
   const bool ends_at_gap = map_.gap_ends_at(map_.locate(split_.end).offset);
   const std::uint64_t limit = ends_at_gap ? split_.end : std::min(split_.file.size, split_.end + kLongestFrame);
-  if (offset >= limit) co_return Written{stored, {}};
+  if (offset >= limit) co_return Written{offset, {}};
   const std::uint64_t end = offset < split_.end ? split_.end : std::min(limit, offset + kFragmentMax);
   Bytes bytes = co_await read_confirmed(offset, end);
-  co_return Written{map_.locate(offset).offset, std::move(bytes)};
+  co_return Written{offset, std::move(bytes), 0, map_.locate(offset).offset - offset};
 }
 
 void SplitReader::report_unframed(std::uint64_t offset, std::uint64_t size) const {
-  const std::uint64_t begin = std::max(offset, map_.locate(split_.begin).offset);
-  const std::uint64_t end = std::min(offset + size, map_.stored_size(split_.end));
+  const std::uint64_t begin = std::max(offset, split_.begin);
+  const std::uint64_t end = std::min(offset + size, split_.end);
   if (begin < end && on_skipped_) on_skipped_(begin, end - begin);
 }
 
-// The map cannot translate the offsets of deleted chunks.
 Result<> SplitReader::check_kept(std::uint64_t offset) const {
   if (offset >= map_.shown_size(map_.begin())) return {};
   return fail(Code::not_kept, "retention has deleted a part of {} since it was divided into splits", split_.file.path);
@@ -156,9 +155,8 @@ Result<> SplitReader::check_kept(std::uint64_t offset) const {
 Task<Bytes> SplitReader::read(std::uint64_t offset, std::uint64_t end) {
   const std::string& path = split_.file.path;
   co_await check_kept(offset);
-  const FileMap::Run run = map_.locate(offset);
-  const std::uint64_t size = std::min(end - offset, run.size);
-  Result<Bytes> bytes = co_await file_->read(run.offset, size).outcome();
+  const std::uint64_t size = std::min(end - offset, map_.locate(offset).size);
+  Result<Bytes> bytes = co_await file_->read(offset, size).outcome();
   if (bytes && bytes->size() == size) co_return std::move(bytes);
   if (bytes || !is_temporary(bytes.error().code)) {  // a change of the file is the better explanation
     (void)co_await look(0);

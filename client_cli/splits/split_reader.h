@@ -7,6 +7,7 @@
 // Filesystem's thread, which outlives it.
 #pragma once
 
+#include "client_cli/client/io/file_map.h"
 #include "client_cli/client/record_reader.h"
 #include "client_cli/splits/split.h"
 
@@ -38,7 +39,7 @@ class SplitReader {
   // Returns an offset from which a RecordReader finds every record of the split, and none inside another.
   Task<std::uint64_t> find_record_start();
   Result<> check_border_in(const Record& record) const;
-  Task<Written> read_frames(std::uint64_t stored);
+  Task<Written> read_frames(std::uint64_t offset);
   void report_unframed(std::uint64_t offset, std::uint64_t size) const;
 
   Result<> check_kept(std::uint64_t offset) const;
@@ -57,9 +58,9 @@ class SplitReader {
   std::shared_ptr<File> file_;
 
   // State.
-  std::uint64_t at_;                    // the range has been read up to here
-  std::optional<std::string> line_;     // the unfinished line before `at_`
-  std::optional<RecordReader> frames_;  // works with the cluster's offsets
+  std::uint64_t at_;                 // the range has been read up to here
+  std::optional<std::string> line_;  // the unfinished line before `at_`
+  std::optional<RecordReader> frames_;
   Result<> divisible_;
 };
 

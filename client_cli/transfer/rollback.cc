@@ -135,6 +135,7 @@ class TreeRollback {
   Task<> truncate_after_copy(std::string path, std::uint64_t size, std::string copy) {
     constexpr int kAttempts = 3;
     bus::TruncateInode ask{(co_await filesystem_.stat(path)).inode, size};
+    ask.gapless = true;
     for (int attempt = 1;; ++attempt) {
       ask.copy = (co_await filesystem_.create_snapshot(path, copy)).info.inode;
       // The removal does not wait for the truncation, because expiry and retention act on a copy in the tree. Nor does

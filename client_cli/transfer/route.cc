@@ -1,6 +1,5 @@
 #include "client_cli/transfer/route.h"
 
-#include "client_cli/client/whole/version_watch.h"
 #include "client_cli/transfer/local/local_attributes.h"
 #include "client_cli/transfer/paths.h"
 
@@ -41,15 +40,18 @@ Task<Moved> Route::send(Filesystem& filesystem, ProgressSink& progress, Step ste
     if (!group->unread.empty()) group->files = co_await read_packed(filesystem, std::exchange(group->unread, {}));
   }
   const auto packed = group != nullptr ? group->files.extract(step.from) : PackedFiles::node_type();
-  if (!packed) co_return co_await copy_remote(filesystem, step.from, target(filesystem), to, progress, settings_.lost);
+  if (!packed || packed.mapped().info.incomplete) {
+    using client::Accept;
+    const Accept accept = settings_.accept == Accept::growing && to.replace ? Accept::closed : settings_.accept;
+    co_return co_await copy_remote(filesystem, step.from, target(filesystem), to, progress, accept, settings_.lost);
+  }
   const auto& [info, bytes] = packed.mapped();
   to.attributes = attributes_here(attributes_of(info), FileType::file);
   const std::unique_ptr<NewFile> file = co_await target(filesystem).create(std::move(to));
   co_await file->append(0, bytes);
   co_await file->finish();
   progress.add(bytes.size());
-  co_return Moved{.bytes = bytes.size(),
-                  .warning = std::string(info.incomplete ? client::VersionWatch::kWasWritten : "")};
+  co_return Moved{.bytes = bytes.size()};
 }
 
 // A local source has no order. A copy in the cluster has an order of its own, from the same clock as its source's.

@@ -16,6 +16,8 @@ class Route {
     std::uint32_t replicas = 0;  // of uploads; 0: the default of the target
     Stop stop = {};              // of downloads
     LostByPath* lost = nullptr;  // as in copy_remote()
+    // The sources in a cluster that are copied. With `growing`, a file that is not closed never replaces another one.
+    client::Accept accept = client::Accept::growing;
   };
   using enum Settings::Kind;
 

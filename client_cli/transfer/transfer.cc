@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "client_cli/client/io/lost_data.h"
-#include "client_cli/client/whole/version_watch.h"
+#include "client_cli/client/io/open_file.h"
+#include "client_cli/client/whole/checked_file.h"
 #include "client_cli/transfer/local/local_attributes.h"
 
 namespace gfs::transfer {
@@ -32,11 +32,16 @@ Task<Moved> copy_pieces(std::function<Task<Piece>()> next, Target& target, NewFi
 struct SalvageReader {
   Task<Piece> next() {
     while (at < file.size()) {
+      const client::FileMap::Run run = static_cast<const client::OpenFile&>(file).map().locate(at);
+      if (run.offset >= damaged_end) by_block = false;
       const std::uint64_t unit = by_block ? Content::kBlock : kPiece,
-                          size = std::min(unit - at % unit, file.size() - at);
-      Result<Bytes> bytes = co_await file.read_gapless(at, size).outcome();
+                          size = std::min({unit - run.offset % unit, run.size, file.size() - at});
+      Result<Bytes> bytes = co_await file.read_exactly(at, size).outcome();
       if (!bytes && bytes.error().code == Code::corrupt) {
-        if (!std::exchange(by_block, true)) continue;
+        if (!std::exchange(by_block, true)) {
+          damaged_end = run.offset + size;
+          continue;
+        }
         if (lost.empty() || lost.back().offset + lost.back().size != moved) lost.push_back({moved, 0});
         lost.back().size += size;
         bytes = client::zeros(size);
@@ -44,7 +49,6 @@ struct SalvageReader {
       const Piece piece{0, co_await std::move(bytes)};
       moved += piece.size();
       at += size;
-      if (at % kPiece == 0) by_block = false;
       if (piece.size() > 0) co_return piece;
     }
     co_return Piece{};
@@ -52,20 +56,10 @@ struct SalvageReader {
 
   client::File& file;
   std::uint64_t at = file.info().begin, moved = 0;
-  bool by_block = false;  // this piece has a damaged block
+  bool by_block = false;          // this piece has a damaged block
+  std::uint64_t damaged_end = 0;  // the address of its end
   std::vector<Lost> lost = {};
 };
-
-// The synced part of a file must not replace a copy that may have more of it.
-Result<> check_may_replace(const client::File& source, std::uint64_t copy_size) {
-  if (!source.in_doubt() || copy_size <= source.size()) return {};
-  if (client::has_lost_end(source))
-    return fail(client::lost_data_error(
-        fmt::format("the last chunk of {} is lost, and the existing copy is longer", source.info().path)));
-  return fail(Code::unavailable,
-              "only the synced part of {} is readable while a server is down, and the existing copy is longer",
-              source.info().path);
-}
 
 }  // namespace
 
@@ -86,29 +80,29 @@ Task<Moved> copy_local(std::string path, bool follow_links, Target& target, NewF
 }
 
 Task<Moved> copy_remote(Filesystem& filesystem, std::string path, Target& target, NewFile::Settings to,
-                        ProgressSink& progress, LostByPath* lost) {
-  const std::shared_ptr<client::File> file = co_await filesystem.open(path, Filesystem::Open::read);
-  client::VersionWatch version(filesystem, *file);
-  co_await version.begin();
-  if (file->in_doubt() && lost == nullptr) {
-    const std::uint64_t size = target.has_chunks()
-                                   ? (co_await filesystem.stat(to.name).outcome()).value_or(FileInfo()).size
-                                   : local_node(to.name, true).value_or(Node()).size;
-    co_await check_may_replace(*file, size);
-  }
+                        ProgressSink& progress, client::Accept accept, LostByPath* lost) {
+  const std::shared_ptr<client::CheckedFile> source = co_await client::CheckedFile::open(filesystem, path, accept);
+  (void)co_await source->has_more();  // a copy that cannot be finished need not begin
+  const std::shared_ptr<client::File>& file = source->file();
   to.original = file->info();
   to.size = file->size() - std::min(file->size(), file->info().begin);
   to.attributes = attributes_of(file->info());
   if (!target.has_chunks()) to.attributes = attributes_here(to.attributes, FileType::file);
   SparseReader reader(*file);
   SalvageReader salvage{*file};
-  const auto next = [&] { return lost != nullptr ? salvage.next() : reader.next(); };
+  // A failure here keeps the copy from getting its name.
+  const auto next = [&]() -> Task<Piece> {
+    do {
+      Task<Piece> reading = lost != nullptr ? salvage.next() : reader.next();
+      Piece piece = co_await std::move(reading);
+      if (piece.size() > 0) co_return piece;
+    } while (co_await source->has_more());
+    co_await source->confirm();
+    co_return Piece{};
+  };
   Moved moved = co_await copy_pieces(next, target, std::move(to), progress);
   if (!salvage.lost.empty()) (*lost)[path] = std::move(salvage.lost);
-  const Result<std::string> warning = co_await version.warning().outcome();
-  if (!warning) moved.doubt = kChangedWhileRead;
-  moved.warning = warning.value_or("");
-  if (file->in_doubt()) moved.warning = "was copied as of its last sync; any later writes are unreachable or lost";
+  moved.warning = source->warning();
   co_return moved;
 }
 

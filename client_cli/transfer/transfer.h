@@ -3,6 +3,7 @@
 
 #include "client_cli/client/io/open_file.h"
 #include "client_cli/client/io/sparse_reader.h"
+#include "client_cli/client/whole/version_rules.h"
 #include "client_cli/transfer/jobs.h"
 #include "client_cli/transfer/local/local_files.h"
 #include "client_cli/transfer/target/target.h"
@@ -22,7 +23,7 @@ using LostByPath = std::map<std::string, std::vector<Lost>>;
 Task<Moved> copy_local(std::string path, bool follow_links, Target& target, NewFile::Settings to,
                        ProgressSink& progress);
 Task<Moved> copy_remote(Filesystem& filesystem, std::string path, Target& target, NewFile::Settings to,
-                        ProgressSink& progress, LostByPath* lost);
+                        ProgressSink& progress, client::Accept accept, LostByPath* lost);
 Task<> copy_content(Content& content, Target& target, NewFile::Settings to);
 
 struct SmallSource {

@@ -62,7 +62,7 @@ def run_scenario(cluster: Any, clips: int, processes: list[Process]) -> list[str
 
 def main() -> None:
     clips = int(sys.argv[1]) if len(sys.argv) > 1 else 40
-    os.environ.update(PYTHONPATH=PACKAGE, GFS_LIBRARY=os.path.join(BIN, "../lib/libgfs.so.0"))
+    os.environ.update(PYTHONPATH=PACKAGE, GFS_LIBRARY=os.path.join(BIN, "../lib/libgfs.so.1"))
     begun = time.monotonic()
     processes: list[Process] = []
     cluster = Cluster(3).format_and_start()

@@ -56,6 +56,13 @@ class Pauses {
   }
 }
 
+// Callers get offsets, and the wire has addresses. This converts a FileInfo, or an event, whose `begin` is its `length`.
+function withOffsets({ gaps, expired_gaps: expired, ...item }, begin = "begin") {
+  if (gaps) item.size = Number(item.size) - Number(gaps);
+  if (expired) item[begin] = Number(item[begin]) - Number(expired);
+  return item;
+}
+
 export class Client {
   // `timeout`: ms that an operation may take, with all its tries. `key`: in a cluster with keys, the file of one; it says
   // where the master is, too.
@@ -77,15 +84,15 @@ export class Client {
 
   // ---- names
 
-  stat(path) {
-    return this.ask("master.stat", { path });
+  async stat(path) {
+    return withOffsets(await this.ask("master.stat", { path }));
   }
 
   // The entries of a directory by name, each as stat() returns it.
   async *ls(path = "/") {
     for (let after = ""; ; ) {
       const page = await this.ask("master.list", { path, after });
-      yield* page.entries;
+      yield* page.entries.map((entry) => withOffsets(entry));
       if (!page.more) return;
       after = page.entries.at(-1).path.split("/").at(-1);
     }
@@ -106,8 +113,9 @@ export class Client {
   // chunk. What follows the last record of a sealed chunk is a gap.
   async *records(path, offset = 0) {
     const { inode } = await this.stat(path);
-    let index = Math.floor(offset / this.chunkSize);
-    let begin = offset % this.chunkSize;
+    const address = await this.#addressOf(inode, offset);
+    let index = Math.floor(address / this.chunkSize);
+    let begin = address % this.chunkSize;
     for (let more = true; more; ++index, begin = 0) {
       let data = Buffer.alloc(0); // bytes of the chunk from `begin` on
       for (let length = Infinity; begin + data.length < length; ) {
@@ -118,7 +126,7 @@ export class Client {
         data = Buffer.concat([data, piece.bytes]);
         let found = { after: 0 };
         while ((found = nextRecord(data, found.after)).bytes) {
-          const base = index * this.chunkSize + begin;
+          const base = index * this.chunkSize - piece.gaps + begin;
           yield { offset: base + found.begin, after: base + found.after, bytes: found.bytes };
         }
         data = data.subarray(found.after);
@@ -127,7 +135,20 @@ export class Client {
     }
   }
 
-  // Reads at most READ_MAX committed bytes of one chunk: {bytes, length of the chunk, more: whether chunks follow}.
+  async #addressOf(inode, offset) {
+    let page = await this.ask("master.list_gaps", { inode });
+    for (let address = offset + Number(page.expired_gaps); ; ) {
+      for (const gap of page.gaps.map(Number)) {
+        if (address < gap) return address;
+        address += this.chunkSize - (gap % this.chunkSize);
+      }
+      if (!page.more) return address;
+      page = await this.ask("master.list_gaps", { inode, from: Number(page.gaps.at(-1)) + 1 });
+    }
+  }
+
+  // Reads at most READ_MAX committed bytes of one chunk: {bytes, length of the chunk, gaps before it, more: whether chunks
+  // follow}.
   async #readChunk(inode, index, offset, size) {
     const pauses = new Pauses(this.timeout);
     for (;;) {
@@ -146,7 +167,7 @@ export class Client {
             throw new GfsError("corrupt", `chunk ${handle}: bytes from ${member.control} do not match their checksums`);
           if (body.version > version) // it may belong to another file by now
             throw new GfsError("stale_version", `chunk ${handle} has version ${body.version} by now`);
-          return { bytes: payload, length: body.length, more };
+          return { bytes: payload, length: body.length, gaps: Number(layout.gaps ?? 0), more };
         } catch (error) {
           if (!(error instanceof GfsError) || FINAL.has(error.code)) throw error;
           last = error;
@@ -211,7 +232,7 @@ export class Client {
         continue;
       }
       if (reply.body.count > 0) {
-        yield* unpack(reply.payload).events;
+        yield* unpack(reply.payload).events.map((event) => withOffsets(event, "length"));
         heard = Date.now();
         news = true;
       }
@@ -237,7 +258,8 @@ export class Client {
       for await (const [topic, envelope, body] of socket) {
         const picked = wanted.some((prefix) => topic.subarray(0, prefix.length).equals(prefix));
         if (wanted.length > 0 && !picked) continue;
-        if (unpack(envelope).type === EVENT) yield { topic: topic.toString(), event: unpack(body) };
+        if (unpack(envelope).type !== EVENT) continue;
+        yield { topic: topic.toString(), event: withOffsets(unpack(body), "length") };
       }
     } finally {
       socket.close();
@@ -307,7 +329,7 @@ export class Appender {
     this.layout = null; // of the chunk that takes appends now; null: ask the master
     this.nowMs = 0; // the master's time when it was asked for the layout
     this.located = 0; // our time then
-    this.size = 0; // of the file, up to the end of our last record
+    this.size = 0; // the address at which our last record ends
     this.waiting = []; // {frame, resolve, reject}
     this.sending = null; // a promise, while records are under way
   }
@@ -358,15 +380,19 @@ export class Appender {
           throw unknown ?? error;
         });
       askedMs ??= this.nowMs;
-      const { handle, version, primary, ticket } = this.layout;
+      const { index, gaps = 0, handle, version, primary, ticket } = this.layout;
       const sizes = frames.map((frame) => frame.length);
       const ask = { handle, version, sizes, digest: digest(crcs), previous: 0, asked_ms: askedMs, crcs };
       try {
         const to = primaryOf(this.layout).control;
         const { body } = await this.client.call(to, "chunk.append", ask, { payload, request, ticket });
-        const offset = Number(body.index) * this.client.chunkSize + body.offset;
-        this.size = Math.max(this.size, offset + payload.length);
-        return offset;
+        const address = Number(body.index) * this.client.chunkSize + body.offset;
+        this.size = Math.max(this.size, address + payload.length);
+        if (body.index === index) return address - Number(gaps);
+        // A repeat has found the records in an earlier chunk.
+        unknown ??= new GfsError("deadline", "the records were appended, but their offset is not known");
+        const page = await this.client.ask("master.list_gaps", { inode: this.inode, from: address });
+        return address - Number(page.before);
       } catch (error) {
         if (error.code === "sealed") {
           // The chunk is full and does not have the record.

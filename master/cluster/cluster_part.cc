@@ -155,6 +155,7 @@ ClusterPart::Leader::Leader(ClusterPart& given, LogPart::Leader& log, bus::Bus* 
       delays(state_, servers_, layout, endpoint_, [this](ServerId server) { leave_machine_of(server); }) {
   journal_.guard([this] { return check_changing(); });
   (void)state_.take_dropped();  // by the replayed log: long ago
+  (void)state_.take_unmeasured();
   connect_servers();
   connect_chunks();
   connect_keys();
@@ -240,6 +241,8 @@ void ClusterPart::Leader::start(TaskGroup& tasks) {
   tasks.spawn(advance_log_for_repairs());
   tasks.spawn(compactor.run());
   tasks.spawn(shared_goals.run());
+  tasks.spawn(layout.holes.run());
+  tasks.spawn(layout.holes.run_passes());
   tasks.spawn(address_checks.run());
   tasks.spawn(port_checks.run());
   tasks.spawn(repair.run());
@@ -262,6 +265,7 @@ void ClusterPart::Leader::note_applied() {
   collector.tally().note_dropped(dropped);
   outlook.note_applied(dropped);
   repair.note_dropped(std::move(dropped));
+  for (const ChunkRange& range : state_.take_unmeasured()) layout.holes.note(range);
 }
 
 Result<> ClusterPart::Leader::check_serving() const {

@@ -9,6 +9,16 @@
 
 namespace gfs::master {
 
+namespace {
+
+Task<> prepare_finishing(const MasterState* state, Layout* layout, InodeId file, std::uint64_t size) {
+  co_await layout->holes.prepare_quota(file, size);
+  const InodeId frozen = state->names().inode(file) != nullptr ? state->names().directory_of(file) : file;
+  co_await layout->freezer.wait_until_writable(frozen);
+}
+
+}  // namespace
+
 FilesPart::FilesPart(ClusterPart& cluster) : log_(cluster.log), cluster_(cluster) {
   cluster.stale_view = [this] { return survivor_ ? survivor_->view() : nullptr; };
 }
@@ -84,14 +94,14 @@ FilesPart::Leader::Leader(LogPart::Leader& log, ClusterPart::Leader& cluster)
                       return space.few_fit || space.nearly_full + space.full > 0;
                     }),
       expiry(
-          executor_, state_, journal_, open_inodes, cluster.barrier, restore_pause,
+          executor_, state_, journal_, open_inodes, cluster.barrier, cluster.layout.holes, restore_pause,
           [this] { return cluster_.collector.held_back(); }, to_ms(settings_.trash)),
       trash(state_, journal_, expiry, [this] { return cluster_.collector.held_back(); },
             {settings_.trash_items, to_ms(settings_.trash)}),
       policies(state_, journal_, {settings_.replicas, settings_.minimum_for_writing, to_ms(settings_.trash)}),
       snapshots(state_, journal_, layout_, expiry, executor_, settings_.snapshot_step),
       scheduler(state_, journal_, snapshots, layout_.writers, executor_),
-      written(state_, journal_, servers_, cluster.syncer),
+      written(state_, journal_, servers_, cluster.syncer, cluster.layout.holes),
       objects(state_, journal_, layout_, cluster.open_packs, executor_, {settings_.replicas, to_ms(settings_.trash)}),
       shares(state_, journal_, layout_, executor_),
       gateways(executor_),
@@ -131,10 +141,8 @@ void FilesPart::Leader::connect_cluster() {
     events.notice_of_chunk(whole ? "chunk.whole" : "chunk.under_replicated", handle);
   });
   cluster_.open_packs.pause_while([this] { return backups.is_being_written(); });
-  files.before_finishing([this](InodeId file) {
-    const bool exists = state_.names().inode(file) != nullptr;
-    return layout_.freezer.wait_until_writable(exists ? state_.names().directory_of(file) : file);
-  });
+  files.before_finishing(
+      [this](InodeId file, std::uint64_t size) { return prepare_finishing(&state_, &layout_, file, size); });
   policies.on_replicas_changed([this](InodeId file) {
     cluster_.compactor.note_replicas(file);
     cluster_.shared_goals.note_replicas_changed();

@@ -50,6 +50,7 @@ void EventBuilder::after(const Op& op, const Decision& decision, std::vector<bus
   complete_events(reported);
   for (std::size_t i = first; i < events_.size(); ++i) {
     events_[i].sub = static_cast<std::uint32_t>(i - first);
+    if (state_.rules().counts_offsets) leave_out_gaps(events_[i]);
     if (events_[i].machine.empty()) events_[i].machine = server_name(state_, events_[i].server);
     for (std::string* path : {&events_[i].path, &events_[i].target}) {
       if (path->size() > kPathMax && path->starts_with('/')) *path = shorten_path(*path);
@@ -67,6 +68,15 @@ void EventBuilder::complete_events(std::size_t from) {
     events_.push_back(std::move(event));
     if (is_of_content(events_.back().kind)) repeat_for_other_names(state_.names(), events_, budget);
   }
+}
+
+void EventBuilder::leave_out_gaps(bus::Event& event) const {
+  if (event.size == 0 || !event.kind.starts_with("file.")) return;
+  event.gaps = state_.gaps_before(event.inode, event.size);
+  event.size -= event.gaps;
+  if (event.kind != "file.let_go") return;
+  event.expired_gaps = state_.gaps_before(event.inode, event.length);
+  event.length -= event.expired_gaps;
 }
 
 void EventBuilder::fill_in_parents(bus::Event& event) const {

@@ -75,6 +75,8 @@ class EventBuilder final : public StateObserver {
   void add_draft(bus::Event draft);
   // Adds what the events of report() have in common: the directories of names, and the other names of changed files.
   void complete_events(std::size_t from);
+  // Ops report addresses. This makes offsets of them.
+  void leave_out_gaps(bus::Event& event) const;
   void fill_in_parents(bus::Event& event) const;
   template <class T>
   void report_quota(const T& op, const Decision& decision);

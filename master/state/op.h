@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "master/state/consensus/member_ops.h"
 #include "master/state/expiry/expiry_ops.h"
+#include "master/state/holes/hole_ops.h"
 #include "master/state/keys/key_ops.h"
 #include "master/state/mounts/mount_ops.h"
 #include "master/state/objects/object_ops.h"
@@ -58,7 +59,7 @@ using OpBody = std::variant<
     OpenMountOp, CloseMountOp, RenewMountsOp, MountBatchOp, RevokeLocksOp, ReleaseLocksOp, ConfirmEpochOp, TakeFilesOp,
     AdoptChunkOp, SetExpiryOp, ExpireFilesOp, RepackOp, BeginObjectOp, CommitFileOp, RemoveFileOp, LockSnapshotsOp,
     SettleRestoreOp, AdvanceAppendsOp, ClaimFileOp, LapseClaimsOp, KeepReadFilesOp, RetryFilesOp, RemoveProcessedOp,
-    SetSharedGoalsOp, DoubtFileOp, NoteCutOp, SetExpectedOp, NoteWorkOp, ShareChunksOp>;
+    SetSharedGoalsOp, DoubtFileOp, NoteCutOp, SetExpectedOp, NoteWorkOp, ShareChunksOp, NoteHolesOp>;
 
 struct Op {
   OpHeader header;

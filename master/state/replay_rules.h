@@ -68,6 +68,12 @@ class ReplayRules {
   bool records_last_writers = level_ >= 9;     // a mount's late close does not complete another writer's file
   bool revises_unsynced_bytes = level_ >= 9;   // cuts and claims beyond the logged size change the revision
   bool has_work_records = level_ >= 9;         // dead letters are counted, and alerts have room for subjects
+
+  bool has_append_kinds = level_ >= 10;  // a file takes either records or raw appends
+  bool counts_offsets = level_ >= 10;    // usage, events and decisions leave out the gaps of appended files
+  bool counts_holes = level_ >= 10;      // usage has the holes of files, and quotas do not count them
+
+  bool settles_copies = level_ >= 10;  // a copy of a file that is being rewritten has no revision
 };
 
 }  // namespace gfs::master

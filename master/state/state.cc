@@ -100,13 +100,16 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   // The group has taken the members from the entry already, whatever its request was.
   const bool members = std::holds_alternative<SetMastersOp>(op.body);
   const bool had_versions = rules().has_versions;
+  const bool counted_holes = rules().counts_holes;
   tables_.level = level_after(tables_.level, op);
+  if (rules().counts_offsets) tables_.names.stop_counting_gaps();
+  if (rules().settles_copies) tables_.names.settle_copies();
   if (rules().orders_files && !std::holds_alternative<BeginEpochOp>(op.body))
     tables_.order_lead = std::max(tables_.order_lead, shown_time_ - last_time_);
   if (MUTANT("order_by_wall_clock")) tables_.order_lead = shown_time_ - last_time_;
   if (std::optional<Decision> before = repeated(op.header); before && !members) return *std::move(before);
   if (observer_ != nullptr) observer_->before(op);
-  StateUpdate update(*this, tables_, dropped_, attached_);
+  StateUpdate update(*this, tables_, dropped_, unmeasured_, attached_);
   update.has_readers = op.header.readers;
   Decision decision = std::visit(
       [&](const auto& one) {
@@ -115,8 +118,14 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
                    : apply_op(update, one);
       },
       op.body);
+  if (rules().counts_offsets) tables_.names.stop_counting_gaps();  // if the op has raised the level itself
   if (!had_versions && rules().has_versions) upgrade_directory_groups(update);
+  if (!counted_holes && rules().counts_holes) count_all_holes(update);
   decision.index = index;
+  if (!rules().counts_offsets) {
+    decision.info.size += std::exchange(decision.info.gaps, 0);
+    decision.info.begin += std::exchange(decision.info.expired_gaps, 0);
+  }
   tables_.names.inodes().compact();
   if (observer_ != nullptr) observer_->after(op, decision, update.events.take());
   // A lost race is not recorded: it decides nothing about the request, and the master tries again under the same id.
@@ -165,7 +174,16 @@ Result<> MasterState::check_kept(InodeId file, std::uint32_t index) const {
   const std::uint64_t begin = tables_.names.retention().begin(file);
   if (index >= begin / chunk_size_) return {};
   return fail(Code::not_kept, "{} is kept from byte {} on: earlier bytes have expired", tables_.names.name_of(file),
-              begin);
+              shown_begin(file));
+}
+
+std::uint64_t MasterState::end_address(InodeId file, std::uint64_t size) const {
+  return size == 0 ? 0 : names().gaps().of(file).stored_size(size + names().retention().expired_gaps(file));
+}
+
+std::uint64_t MasterState::shown_begin(InodeId file) const {
+  const std::uint64_t begin = names().retention().begin(file);
+  return rules().counts_offsets ? offset_of(file, begin) : begin;
 }
 
 Result<> MasterState::check_epoch(std::uint64_t expected) const {
@@ -199,12 +217,14 @@ bus::FileInfo MasterState::info(InodeId id, std::string path) const {
     info.target = tables_.names.links().find(id);
   }
   if (inode->type == FileType::file) {
-    info.size = inode->bytes();
+    if (inode->appends) info.gaps = gaps_before(id, inode->size);
+    info.size = inode->bytes() - info.gaps;
     info.special = static_cast<bus::SpecialFile>(inode->special);
     info.replicas = inode->replicas;
     info.chunks = inode->chunks;
     info.packed = inode->chunks == 1 && tables_.chunks.part(id).has_value();
-    info.begin = tables_.names.retention().begin(id);
+    info.expired_gaps = tables_.names.retention().expired_gaps(id);
+    info.begin = tables_.names.retention().begin(id) - info.expired_gaps;
     info.ack = inode->ack;
     info.appends = inode->appends;
     info.incomplete = inode->incomplete;

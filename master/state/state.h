@@ -137,9 +137,19 @@ class MasterState {
   bus::Stamp loss_stamp(InodeId file) const { return bus::stamp_of(tables_.epoch, tables_.losses.last_of(file)); }
   // The bytes of a chunk of this file that are on the disks of all members.
   std::uint64_t synced_length(const Inode& file, const Chunk& chunk) const;
+  // The state has the addresses of a file, and users have its offsets (bus/files/file_map.h).
+  std::uint64_t gaps_before(InodeId file, std::uint64_t address) const { return names().gaps_before(file, address); }
+  std::uint64_t offset_of(InodeId file, std::uint64_t address) const { return address - gaps_before(file, address); }
+  std::uint64_t size_of(InodeId file) const { return offset_of(file, names().inode(file)->bytes()); }
+  // The address at which the file ends if it has this size.
+  std::uint64_t end_address(InodeId file, std::uint64_t size) const;
+  // Where the file begins, for the text of a refusal.
+  std::uint64_t shown_begin(InodeId file) const;
   // Chunks that lost their last file since the previous call, at most kDroppedMax. A hint where replicas may be left;
   // not part of the state.
   std::vector<DroppedChunk> take_dropped() { return std::exchange(dropped_, {}); }
+  // The same for the chunks that have begun to count with more bytes, which may be holes.
+  std::vector<ChunkRange> take_unmeasured() { return std::exchange(unmeasured_, {}); }
   // At most one observer; nullptr for none. It is not part of the state: assigning another state replaces it, too.
   void observe(StateObserver* observer) { observer_ = observer; }
   // `attached` is called, during apply(), before an existing inode gets a name in a directory. Like the observer, it is not
@@ -186,6 +196,7 @@ class MasterState {
   };
   std::optional<Clock> clock_;
   std::vector<DroppedChunk> dropped_;
+  std::vector<ChunkRange> unmeasured_;
   StateObserver* observer_ = nullptr;
   Attached attached_;
   ChangeWatcher* watcher_ = nullptr;

@@ -7,6 +7,8 @@
 #include "master/state/deletion/areas.h"
 #include "master/state/expiry/expirable.h"
 #include "master/state/expiry/write_order.h"
+#include "master/state/gap_scan.h"
+#include "master/state/holes/file_holes.h"
 #include "master/state/namespace/rules.h"
 #include "master/state/namespace/tree_copy.h"
 #include "master/state/namespace/uploads.h"
@@ -75,9 +77,56 @@ Decision StateUpdate::finish_naming(Result<NamedInode> renamed, const bus::Attri
   return decision;
 }
 
-void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwritten, bool extends) {
+void StateUpdate::resize(InodeId file, std::uint64_t size) {
   const std::uint64_t before = names.inode(file)->size;
   names.resize(file, size);
+  if (size < before) recount_holes(file);
+  if (size <= before || !rules().counts_holes) return;
+  const auto first = static_cast<std::uint32_t>(before / state.chunk_size());
+  const std::uint64_t more = count_holes(state, file, size, first) - count_holes(state, file, before, first);
+  if (more > 0) names.set_holes(file, names.holes().of(file) + more);
+  if (size - before >= kHoleMin && !names.inode(file)->appends) note_unmeasured({file, first});
+}
+
+void StateUpdate::prepare_extension(InodeId file, std::uint64_t size) {
+  const std::uint64_t before = names.inode(file)->size, rest = before % state.chunk_size();
+  if (!rules().counts_holes || rest == 0 || size < before + kHoleMin) return;
+  const auto index = static_cast<std::uint32_t>(before / state.chunk_size());
+  const ChunkHandle handle = chunks.at(file, index);
+  const std::optional<Chunk> chunk = chunks.find(handle);
+  if (chunk && !chunk->stored && !chunk->sealed && !(index == 0 && chunks.part(file))) chunks.set_stored(handle, rest);
+}
+
+void StateUpdate::add_chunk(ChunkHandle handle, const Chunk& chunk) {
+  chunks.add(handle, chunk);
+  const Inode& file = *names.inode(chunk.inode);
+  const std::uint64_t filled = extent_of(state, chunk, file.size), holes = names.holes().of(chunk.inode);
+  if (filled == 0 || !rules().counts_holes) return;
+  if (filled >= kHoleMin) {
+    chunks.set_stored(handle, 0);  // as a full one, it could use up a quota until it is measured
+  } else {
+    names.set_holes(chunk.inode, holes - std::min(holes, filled));
+  }
+  note_unmeasured({chunk.inode, chunk.index, chunk.index + 1});
+}
+
+void StateUpdate::recount_holes(InodeId file) {
+  const Inode* inode = names.inode(file);
+  if (rules().counts_holes && inode != nullptr && inode->is_regular())
+    names.set_holes(file, holes_at(file, inode->size));
+}
+
+std::uint64_t StateUpdate::holes_at(InodeId file, std::uint64_t size) const {
+  return rules().counts_holes && state.check_file(file) ? count_holes(state, file, size) : 0;
+}
+
+void StateUpdate::note_unmeasured(const ChunkRange& range) {
+  if (unmeasured_.size() < MasterState::kDroppedMax) unmeasured_.push_back(range);
+}
+
+void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwritten, bool extends) {
+  const std::uint64_t before = names.inode(file)->size;
+  resize(file, size);
   note_written(file);
   if (names.is_unfinished(file)) {
     if (size > before && !tables.work.sources().empty()) note_source_active(source_directory(names, file));
@@ -196,8 +245,13 @@ std::size_t StateUpdate::drop_chunks(InodeId inode, std::uint32_t first, std::ui
       chunk.length = std::min(file->size - begin, state.chunk_size());
     if (dropped_.size() < MasterState::kDroppedMax) dropped_.push_back(std::move(chunk));
   }
+  scan_gaps(inode, first, end);
   if (pack.value != 0) release_pack(pack);
   return gone.places;
+}
+
+void StateUpdate::scan_gaps(InodeId file, std::uint32_t first, std::uint32_t end) {
+  master::scan_gaps(names, chunks, state.chunk_size(), file, first, end);
 }
 
 void StateUpdate::drop_replaced_chunk(InodeId inode, std::uint32_t index) {

@@ -19,7 +19,7 @@ namespace gfs::master {
 class StateUpdate : private NamespaceObserver {
  public:
   StateUpdate(const MasterState& of, StateTables& writable, std::vector<DroppedChunk>& dropped,
-              const MasterState::Attached& attached)
+              std::vector<ChunkRange>& unmeasured, const MasterState::Attached& attached)
       : state(of),
         tables(writable),
         names(writable.names),
@@ -28,6 +28,7 @@ class StateUpdate : private NamespaceObserver {
         shown(of.shown_time()),
         events(writable.names),
         dropped_(dropped),
+        unmeasured_(unmeasured),
         attached_(attached) {
     names.observe(this);
     if (rules().has_ctimes) names.set_clock(shown_ns());
@@ -60,6 +61,18 @@ class StateUpdate : private NamespaceObserver {
   std::int64_t shown_ns() const { return std::clamp<WallMs>(shown, 1, MasterState::kShownMax) * kNsPerMs; }
   // Completes an op that gives a name: drops the chunks of replaced files, and sets the attributes.
   Decision finish_naming(Result<NamedInode> renamed, const bus::Attributes& attributes = {});
+  // Sets the size of a file, and keeps the count of its holes.
+  void resize(InodeId file, std::uint64_t size);
+  // Call this before a file grows to this size without a write. The rest of its last chunk becomes a hole.
+  void prepare_extension(InodeId file, std::uint64_t size);
+  // Gives a file a new chunk. One that lies in a hole counts as empty until it is measured.
+  void add_chunk(ChunkHandle handle, const Chunk& chunk);
+  // After any other change of a file's chunks. It takes time for each of them, and ignores what is not a regular file.
+  void recount_holes(InodeId file);
+  // The holes that the file would have at this size.
+  std::uint64_t holes_at(InodeId file, std::uint64_t size) const;
+  // Asks the leader to measure these chunks (MasterState::take_unmeasured()).
+  void note_unmeasured(const ChunkRange& range);
   // Sets the size of a file that has been written to. `overwritten`: some of its existing bytes have changed.
   // `extends`: they were stored again, but are the same.
   void resize_written(InodeId file, std::uint64_t size, bool overwritten, bool extends = false);
@@ -87,6 +100,8 @@ class StateUpdate : private NamespaceObserver {
   }
   // Drops a file's chunks [first, end), and returns how many there were.
   std::size_t drop_chunks(InodeId inode, std::uint32_t first, std::uint32_t end = UINT32_MAX);
+  // As scan_gaps() in gap_scan.h, which drop_chunks() calls by itself.
+  void scan_gaps(InodeId file, std::uint32_t first = 0, std::uint32_t end = UINT32_MAX);
   // Drops a chunk in whose place a restore puts a newer copy.
   void drop_replaced_chunk(InodeId inode, std::uint32_t index);
   // Drops a pack if no file has a part of it, and no backup needs it.
@@ -126,6 +141,7 @@ class StateUpdate : private NamespaceObserver {
   InodeId policy_directory(std::string_view path) const;
 
   std::vector<DroppedChunk>& dropped_;
+  std::vector<ChunkRange>& unmeasured_;
   const MasterState::Attached& attached_;
   InodeId rewritten_;  // by this op
 };

@@ -370,6 +370,8 @@ void each_example_message(Visit&& visit) {
         CopyChunk{.source = handle, .version = version, .handle = ChunkHandle{0x1235}, .parts = {{100, 20}}});
   visit("server.read_positions", ReadPositions{{handle}});
   visit("server.read_positions.reply", ReadPositions::Reply{{{version, Serial{9}, 5000}}});
+  visit("server.measure_chunks", MeasureChunks{{handle}});
+  visit("server.measure_chunks.reply", MeasureChunks::Reply{{{version, 70000, 4464}}});
   visit("server.mark_journals", MarkJournals{{{InodeId{7}, 1, 905, 1700}}});
   visit("server.mark_journals.reply", MarkJournals::Reply{{{InodeId{7}, 1, 905, 1700}}});
   visit("server.read_origins", ReadOrigins{{handle}});
@@ -848,6 +850,16 @@ void each_example_message(Visit&& visit) {
                                                      {165536, 0},
                                                      true,
                                                      {1500, 3, 1 << 20, 200}});
+
+  visit("master.list_gaps", ListGaps{InodeId{7}, 128 << 20});
+  visit("master.list_gaps.reply", ListGaps::Reply{{(192 << 20) - 5000}, false, 3000, 64 << 20, 1000});
+  visit("master.stat.reply.gaps", FileInfo{.path = "/a/b",
+                                           .size = (128 << 20) + 2000,
+                                           .begin = (64 << 20) - 1000,
+                                           .appends = true,
+                                           .gaps = 3000,
+                                           .expired_gaps = 1000});
+  visit("master.truncate.gapless", Truncate{"/a/b", 5000, true});
 }
 
 }  // namespace gfs::bus

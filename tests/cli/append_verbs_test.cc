@@ -47,7 +47,8 @@ TEST_F(CliAppend, ARepeatIsDoneOnceAndOtherContentIsAConflict) {
 TEST_F(CliAppend, RecordsAreWrittenAndReadBack) {
   EXPECT_EQ(ok({"rappend", remote("log")}, "one\n\nthree"), "0\n19\n35\n");
   EXPECT_EQ(ok({"records", remote("log")}), "one\n\nthree\n");
-  EXPECT_EQ(ok({"records", remote("log"), "--from", "1"}), "\nthree\n");
+  EXPECT_EQ(ok({"records", remote("log"), "--from", "19"}), "\nthree\n");
+  EXPECT_EQ(gfs({"records", remote("log"), "--from", "1"}).code, 2) << "no record begins there";
   std::string prefixed = std::string("\0\0\0\x02", 4) + "\n\n";
   ok({"rappend", remote("log"), "--length-prefixed"}, prefixed);
   std::string first = std::string("\0\0\0\x03", 4) + "one" + std::string(4, '\0');
@@ -124,7 +125,7 @@ TEST_F(CliAppend, ReportsFinishedWorkAlthoughStdoutIsClosed) {
   Said said = unread({"rappend", remote("log")}, "one\ntwo\n");
   EXPECT_EQ(said.code, 7) << said.err;
   EXPECT_THAT(said.err, HasSubstr("2 records are done"));
-  said = unread({"append", remote("log"), "--show-req"}, "three");
+  said = unread({"append", remote("raw"), "--show-req"}, "three");
   EXPECT_EQ(said.code, 1);
   EXPECT_THAT(said.err, HasSubstr("already made remain"));
   EXPECT_THAT(said.err, HasSubstr("req="));

@@ -70,9 +70,8 @@ TEST_F(CliConsume, AHungJobIsKilledWithItsChildrenAndFails) {
 }
 
 TEST_F(CliConsume, BytesThatAreNotRecordsAreReported) {
-  ok({"append", remote("q")}, "a line\n");
-  ok({"rappend", remote("q")}, "job\n");
-  ok({"append", remote("q")}, "the last line\n");
+  ok({"rappend", remote("frame")}, "job\n");
+  ok({"put", "-", remote("q")}, "a line\n" + ok({"cat", remote("frame")}) + "the last line\n");
   const std::string first = "skipped 7 bytes at offset 0", last = "skipped 14 bytes at offset 26";
   EXPECT_THAT(gfs({"records", remote("q")}).err, testing::AllOf(HasSubstr(first), HasSubstr(last)));
   EXPECT_THAT(gfs({"consume", remote("q"), "-n", "1"}).err, HasSubstr(first));

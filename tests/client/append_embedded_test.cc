@@ -55,7 +55,7 @@ class EmbeddedAppend : public testing::Test {
   }
   static Task<std::vector<std::string>> read(Filesystem& fs) {
     std::shared_ptr<File> file = co_await fs.open("/log", Filesystem::Open::read);
-    RecordReader reader(std::move(file), fs.chunk_size());
+    RecordReader reader(std::move(file));
     std::vector<std::string> records;
     while (true) {
       std::optional<Record> record = co_await reader.next();
@@ -110,7 +110,7 @@ TEST_F(EmbeddedAppend, AFullChunkIsSealedAndTheNextOneContinues) {
   for (int i = 0; i < 6; ++i) records.emplace_back(15 * MiB, static_cast<char>('a' + i));
   std::vector<std::uint64_t> offsets = write(records);
   ASSERT_EQ(offsets.size(), 6u);
-  EXPECT_EQ(offsets[4], 64 * MiB) << "four and their frames fit into a chunk";
+  EXPECT_EQ(offsets[4], 4 * (15 * MiB + kRecordHeader));
   EXPECT_TRUE(read() == records);
   auto chunks = gfs_->run<std::vector<bus::ListChunks::Chunk>>([](Filesystem& fs) { return fs.chunks("/log"); });
   ASSERT_TRUE(chunks) << chunks.error().text();

@@ -157,7 +157,8 @@ TEST_F(Appending, ContinuesInTheNextChunkWhenOneIsFull) {
   std::vector<Result<Appended>> done = append_all(*log, records);
   for (std::size_t i = 0; i < records.size(); ++i) {
     ASSERT_TRUE(done[i]) << done[i].error().text();
-    EXPECT_EQ(done[i]->offset, i / 3 * kChunk + i % 3 * records[i].size());
+    EXPECT_EQ(done[i]->offset, i * records[i].size());
+    EXPECT_EQ(done[i]->address, i / 3 * kChunk + i % 3 * records[i].size());
     EXPECT_EQ(done[i]->handle, ChunkHandle{100 + i / 3});
   }
   EXPECT_EQ(chunk(0), records[0] + records[1] + records[2]);
@@ -182,7 +183,7 @@ TEST_F(Appending, ARepeatFirstAsksTheChunkOfItsFirstTry) {
   done = run(log->append(Bytes::of("twice")));
   ASSERT_TRUE(done) << done.error().text();
   EXPECT_FALSE(done->repeat);
-  EXPECT_EQ(done->offset, kChunk);
+  EXPECT_EQ(done->offset, 4u);
   EXPECT_EQ(chunk(0) + "|" + chunk(1), "once|twice");
 }
 

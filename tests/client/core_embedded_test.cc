@@ -27,15 +27,15 @@ TEST_F(ClientCore, SettingAnAttributeRaisesTheCtime) {
   });
 }
 
-TEST_F(ClientCore, GaplessOffsetsAreAnAdditionalView) {
+TEST_F(ClientCore, AWriteBeyondALogsLastChunkLeavesAHole) {
   with_file([](Filesystem& fs) -> Task<> {
     (void)co_await (co_await fs.open_appender("/file"))->append(Bytes::of("a"));
     const auto file = co_await fs.open("/file", Filesystem::Open::write);
     co_await file->write(fs.chunk_size(), Bytes::of("b"));  // seals the first chunk
     co_await file->close();
-    const Filesystem::Details details = co_await fs.details("/file");
-    EXPECT_EQ(details.gapless_size, 12u);
-    EXPECT_EQ(details.gapless.locate(11).offset, fs.chunk_size());
+    const auto reader = co_await fs.open("/file", Filesystem::Open::read);
+    EXPECT_EQ((co_await reader->read(9, 3)).view(), std::string_view("9a\0", 3));
+    EXPECT_EQ((co_await reader->read(fs.chunk_size() - 1, 3)).view(), std::string_view("\0b", 2));
     EXPECT_EQ((co_await fs.stat("/file")).size, fs.chunk_size() + 1);
   });
 }
@@ -56,7 +56,7 @@ TEST_F(ClientCore, AFollowerWaitsForAnOvertakenWrite) {
     const auto file = co_await fs.open("/file", Filesystem::Open::write);
     co_await file->write(14, Bytes::of("ef"));
     co_await file->sync();
-    (void)co_await file->read_gapless(0, 16);
+    (void)co_await file->read_exactly(0, 16);
     EXPECT_EQ(file->first_unsettled(), 10u);
     Follower follower(fs, "/file", 8);
     EXPECT_EQ((co_await follower.next()).bytes.view(), "89");

@@ -333,6 +333,8 @@ class Master : public Node {
       : Node(world, random, network, "master", cluster, bus::kMaster) {
     up();
   }
+  static constexpr std::size_t kGapsInPage = 3;  // so that a few chunks need several pages
+
   void serve() override {
     endpoint->serve<&Master::hello>(*this);
     endpoint->serve<&Master::create>(*this);
@@ -341,6 +343,7 @@ class Master : public Node {
     endpoint->serve<&Master::claim>(*this);
     endpoint->serve<&Master::stat>(*this);
     endpoint->serve<&Master::locate_for_read>(*this);
+    endpoint->serve<&Master::list_gaps>(*this);
     endpoint->serve<&Master::locate_for_write>(*this);
     endpoint->serve<&Master::locate_for_append>(*this);
     endpoint->serve<&Master::make_readable>(*this);
@@ -357,10 +360,31 @@ class Master : public Node {
     co_await before("hello");
     co_return bus::Hello::Reply{cluster_, "fake", states.chunk_size};
   }
+  // Includes the gaps of the chunks that have expired.
+  FileMap map() const {
+    std::vector<std::uint64_t> gaps;
+    for (std::uint32_t index = 0; index < chunk_count && !members.empty(); ++index) {
+      const auto state = states.chunks.find(states.handle_at(index));
+      if (state == states.chunks.end() || !state->second.sealed) continue;
+      const std::uint64_t length = members.front()->chunks[state->first].size();
+      if (length < states.chunk_size) gaps.push_back(index * states.chunk_size + length);
+    }
+    return {states.chunk_size, gaps, 0, 0};
+  }
+  Task<bus::ListGaps::Reply> list_gaps(bus::ListGaps ask, bus::Caller) {
+    co_await before("list_gaps");
+    const FileMap all = map();
+    bus::ListGaps::Reply reply{all.gaps_from(std::max(ask.from, begin), SIZE_MAX), false, all.gaps_before(ask.from),
+                               begin, all.gaps_before(begin)};
+    reply.more = reply.gaps.size() > kGapsInPage;
+    if (reply.more) reply.gaps.resize(kGapsInPage);
+    co_return reply;
+  }
   FileInfo info() const {
     FileInfo info;
     info.path = "/f";
-    info.size = size;
+    info.gaps = map().gaps_before(size);
+    info.size = size - info.gaps;
     info.replicas = 3;
     info.chunks = static_cast<std::uint32_t>(chunk_count);
     info.inode = {7};
@@ -393,6 +417,7 @@ class Master : public Node {
   bus::ChunkLayout layout(std::uint32_t index) const {
     bus::ChunkLayout made;
     made.index = index;
+    made.gaps = map().gaps_before(index * states.chunk_size);
     made.handle = states.handle_at(index);
     made.version = states.version_of(made.handle);
     auto state = states.chunks.find(made.handle);
@@ -409,6 +434,7 @@ class Master : public Node {
     if (ask.count < 256 && ask.first < begin / states.chunk_size)
       co_await fail(Code::not_kept, "/f is kept from byte {} on", begin);
     bus::LocateForRead::Reply reply{size, static_cast<std::uint32_t>(chunk_count), {}, begin};
+    reply.gaps = map().gaps_before(size);
     for (std::uint32_t i = ask.first; i < chunk_count && i - ask.first < ask.count; ++i) {
       if (!holes.contains(i)) reply.layout.push_back(layout(i));
     }

@@ -5,6 +5,7 @@
 
 #include "base/encoding/crc32c.h"
 #include "base/encoding/hash64.h"
+#include "client_cli/client/addresses.h"
 #include "client_cli/client/block_sums.h"
 #include "client_cli/client/record_reader.h"
 #include "client_cli/client/record_writer.h"
@@ -38,20 +39,20 @@ class LogCopy : public EmbeddedTest {
   }
   // Copies at most `pieces` pieces of /log to /copy, and returns their sizes.
   static Task<std::vector<std::size_t>> copy(Filesystem& fs, std::size_t pieces) {
-    const std::shared_ptr<File> source = co_await fs.open("/log", Filesystem::Open::read);
+    const std::shared_ptr<File> source = co_await open_by_address(fs, "/log");
     const std::unique_ptr<LogWriter> target = co_await LogWriter::open(fs, "/copy");
     std::vector<std::size_t> sizes;
     while (sizes.size() < pieces) {
       Written piece = co_await read_log(*source, target->end());
       if (piece.bytes.empty()) break;
       sizes.push_back(piece.bytes.size());
-      co_await target->append(piece.offset, std::move(piece.bytes));
+      co_await target->append(piece.offset, std::move(piece.bytes), piece.gaps);
     }
     co_await target->sync();
     co_return sizes;
   }
   static Task<Records> records(Filesystem& fs, std::string path) {
-    RecordReader reader(co_await fs.open(std::move(path), Filesystem::Open::read), fs.chunk_size());
+    RecordReader reader(co_await fs.open(std::move(path), Filesystem::Open::read));
     Records all;
     while (const std::optional<Record> one = co_await reader.next()) all.emplace_back(one->offset, one->bytes.str());
     co_return all;
@@ -78,17 +79,17 @@ TEST_F(LogCopy, PiecesEndAtRecordBorders) {
 TEST_F(LogCopy, GapsAndAnExpiredHeadKeepTheOffsets) {
   run([](Filesystem& fs) -> Task<> {
     const std::unique_ptr<LogWriter> log = co_await LogWriter::open(fs, "/log");
-    co_await write(*log, 500 * kLogChunk, "first");
+    constexpr std::uint64_t kExpiredGaps = 12345, kBegin = 500 * kLogChunk - kExpiredGaps;
+    co_await log->append(500 * kLogChunk, Bytes::of(framed("first")), kExpiredGaps);
     co_await write(*log, 501 * kLogChunk, "second");
     co_await write(*log, 504 * kLogChunk, "third");
     (void)co_await copy(fs, 1);
     (void)co_await copy(fs, 9);
-    EXPECT_THAT(
-        co_await records(fs, "/copy"),
-        ElementsAre(Pair(500 * kLogChunk, "first"), Pair(501 * kLogChunk, "second"), Pair(504 * kLogChunk, "third")));
-    EXPECT_EQ((co_await fs.stat("/copy")).begin, 500 * kLogChunk);
+    EXPECT_THAT(co_await records(fs, "/copy"),
+                ElementsAre(Pair(kBegin, "first"), Pair(kBegin + 21, "second"), Pair(kBegin + 43, "third")));
+    EXPECT_EQ((co_await fs.stat("/copy")).begin, kBegin);
+    EXPECT_EQ((co_await fs.stat("/copy")).end_address(), 504 * kLogChunk + 21);
     const std::shared_ptr<File> file = co_await fs.open("/copy", Filesystem::Open::read);
-    file->seek(500 * kLogChunk);
     std::size_t bytes = 0;
     for (Bytes piece = co_await file->next(); !piece.empty(); piece = co_await file->next()) bytes += piece.size();
     EXPECT_EQ(bytes, 3 * kRecordHeader + 16) << "the gaps do not read as zeros";
@@ -132,8 +133,7 @@ TEST_F(LogCopy, APackedFileAndASnapshotsSourceContinueAsLogs) {
     co_await write(*log, 34, "c");
     (void)co_await fs.create_snapshot("/copy", "after");
     co_await write(*log, kLogChunk, "d");
-    EXPECT_THAT(co_await records(fs, "/copy"),
-                ElementsAre(Pair(0, "a"), Pair(17, "b"), Pair(34, "c"), Pair(kLogChunk, "d")));
+    EXPECT_THAT(co_await records(fs, "/copy"), ElementsAre(Pair(0, "a"), Pair(17, "b"), Pair(34, "c"), Pair(51, "d")));
     EXPECT_THAT(co_await records(fs, "/.snapshots/before"), ElementsAre(Pair(0, "a"), Pair(17, "b")));
   });
 }
@@ -175,7 +175,7 @@ TEST_F(LogCopy, ASyncRunsConcurrentlyWithAppends) {
     for (Result<>& done : co_await all_of(std::move(both))) co_await std::move(done);
     co_await log->sync();
     EXPECT_EQ((co_await records(fs, "/copy")).size(), 42u);
-    EXPECT_EQ((co_await fs.stat_at_master("/copy")).size, kLogChunk + 17);
+    EXPECT_EQ((co_await fs.stat_at_master("/copy")).size, 42 * 17u);
   });
 }
 

@@ -76,7 +76,7 @@ class Records : public Cluster {
       all.push_back((*next)->bytes.str());
     }
   }
-  RecordReader reader(std::uint64_t offset = 0) { return {open(Filesystem::Open::read), fs().chunk_size(), offset}; }
+  RecordReader reader(std::uint64_t offset = 0) { return RecordReader(open(Filesystem::Open::read), offset); }
 };
 
 TEST_F(Records, AreReadBackAndNewOnesMayFollow) {
@@ -92,13 +92,13 @@ TEST_F(Records, AreReadBackAndNewOnesMayFollow) {
   EXPECT_EQ(rest(inside), (std::vector<std::string>{"", "three", "four"}));
 }
 
-TEST_F(Records, ACopyWithoutGapsHasAllRecords) {
+TEST_F(Records, MaySpanThePiecesOfTheirSource) {
   const std::string copy = framed("one") + framed("two") + framed("three");
   for (std::size_t chunk = 1; chunk < copy.size(); ++chunk) {
     const auto source = [&](std::uint64_t at) -> Task<Written> {
       co_return Written{at, Bytes::of(copy.substr(at, chunk - at % chunk))};
     };
-    RecordReader all(fs().executor(), source, chunk, 0);
+    RecordReader all(fs().executor(), source, 0);
     EXPECT_EQ(rest(all), (std::vector<std::string>{"one", "two", "three"})) << chunk;
   }
 }
@@ -111,11 +111,10 @@ TEST_F(Records, SpanChunksAndSkipTheGaps) {
   RecordReader all = reader();
   EXPECT_TRUE(rest(all) == records);
   EXPECT_EQ(all.skipped(), 0u);
-  // next() gives them without the gaps (for cat and get); a positional read gives zeros there.
   std::string expected, got;
   for (const std::string& record : records) expected += framed(record);
   auto file = open(Filesystem::Open::read);
-  EXPECT_EQ(file->size(), 4 * kChunk + records.back().size() + kRecordHeader);
+  EXPECT_EQ(file->size(), expected.size());
   while (true) {
     Result<Bytes> piece = run(file->next());
     ASSERT_TRUE(piece) << piece.error().text();
@@ -123,26 +122,27 @@ TEST_F(Records, SpanChunksAndSkipTheGaps) {
     got += piece->view();
   }
   EXPECT_TRUE(got == expected);
-  Result<Bytes> gap = run(file->read(kChunk - 100, 116));
-  ASSERT_TRUE(gap) << gap.error().text();
-  EXPECT_EQ(gap->view(), std::string(100, '\0') + framed(records[2]).substr(0, 16));
+  EXPECT_TRUE(run(file->read(0, 5 * kChunk)).value().view() == expected);
+  const std::uint64_t border = framed(records[0]).size() + framed(records[1]).size();
+  EXPECT_EQ(run(file->read(border - 100, 116)).value().view(), expected.substr(border - 100, 116));
 }
 
 TEST_F(Records, GoOnWhereTheFileBeginsAndSayWhatIsMissing) {
   std::vector<std::string> records;
   for (int i = 0; i < 6; ++i) records.push_back(some_bytes(kChunk / 2 - 100000));
   write(records);
-  RecordReader late = reader(100), in_time = reader(kChunk);
+  const std::uint64_t begin = 2 * framed(records[0]).size();
+  RecordReader late = reader(100), in_time = reader(begin);
   master.begin = kChunk;
   const Record first = run(late.next()).value().value();
   EXPECT_TRUE(first.bytes.str() == records[2]);
-  EXPECT_EQ(first.offset, kChunk);
-  EXPECT_EQ(first.missed, kChunk - 100);
+  EXPECT_EQ(first.offset, begin);
+  EXPECT_EQ(first.missed, begin - 100);
   EXPECT_EQ(run(late.next()).value()->missed, 0u);
   EXPECT_EQ(run(in_time.next()).value()->missed, 0u);
   const Result<Bytes> gone = run(open(Filesystem::Open::read)->read(0, 10));
   EXPECT_EQ(gone.error().code, Code::not_kept) << "never zeros";
-  EXPECT_THAT(gone.error().text(), testing::HasSubstr(std::to_string(kChunk)));
+  EXPECT_THAT(gone.error().text(), testing::HasSubstr(std::to_string(begin)));
 }
 
 TEST_F(Records, SkipOtherBytes) {
@@ -192,7 +192,7 @@ class FileInMemory final : public File {
   Task<Bytes> read(std::uint64_t, std::uint64_t) override { co_return Bytes(); }
   Task<Bytes> next() override { co_return Bytes(); }
   void seek(std::uint64_t) override {}
-  Task<Bytes> read_gapless(std::uint64_t, std::uint64_t) override { co_return Bytes(); }
+  Task<Bytes> read_exactly(std::uint64_t, std::uint64_t) override { co_return Bytes(); }
   Task<Written> read_written(std::uint64_t offset) override {
     co_return Written{offset, Bytes::of(content_.substr(offset, kFragmentMax))};
   }
@@ -210,7 +210,7 @@ class FileInMemory final : public File {
 TEST(RecordReading, LetsOtherTasksRunDuringALongSearch) {
   for (const std::string& content : {std::string(6 << 20, 'x'), framed("") + std::string(6 << 20, '\xc1')}) {
     SimExecutor world;
-    RecordReader reader(std::make_shared<FileInMemory>(world, content), 64 << 20);
+    RecordReader reader(std::make_shared<FileInMemory>(world, content));
     bool others = false;
     world.post([&] { others = true; });
     while (true) {

@@ -1,4 +1,4 @@
-"""libgfs.abi lists the released functions, structs and constants of libgfs.so.0. None may be removed or changed.
+"""libgfs.abi lists the released functions, structs and constants of libgfs.so.1. None may be removed or changed.
 
   python3 tests/compat/abi_test.py          compares them with gfs.h, by abidiff
   python3 tests/compat/abi_test.py --add    adds what is new; refuses if anything else is changed
@@ -16,7 +16,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 RELEASED = Path(__file__).with_name("libgfs.abi")
-HEAD = "/* The released ABI of libgfs.so.0. abi_test.py compares it with gfs.h and gfs.map, and adds to it. */\n"
+HEAD = "/* The released ABI of libgfs.so.1. abi_test.py compares it with gfs.h and gfs.map, and adds to it. */\n"
 MAP = "/* The versions of its functions:\n%s*/\n"
 
 
@@ -86,10 +86,10 @@ class Abi(unittest.TestCase):
                 ("a field has moved", "  uint64_t inode;", "  uint64_t first;\n  uint64_t inode;"),
                 ("an option has moved", "  const char* start;", "  const char* first;\n  const char* start;"),
                 ("an option has another type", "  uint32_t lease_ms;", "  float lease_ms;"),
-                ("a field is not taken from the reserve", "may_have_gaps;", "may_have_gaps;\n  uint64_t more;"),
+                ("a field is not taken from the reserve", "  uint64_t begin;", "  uint64_t begin;\n  uint64_t more;"),
                 ("a struct without a size has grown", "} gfs_group;", "  uint64_t more;\n} gfs_group;"),
                 ("a constant has another value", "GFS_CUT = 2", "GFS_CUT = 5"),
-                ("a function has another version", "GFS_0.1", "GFS_0.2")):
+                ("a function has another version", "GFS_1.0", "GFS_1.1")):
             with self.subTest(what):
                 self.assertIn(before, text)
                 self.assertNotEqual(differences(text, text.replace(before, after), "--no-added-syms"), "")

@@ -5,6 +5,7 @@ those of 0.7.0, the continuous backup and the backup that the upgrade writes are
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import unittest
@@ -13,6 +14,14 @@ from archive import ARCHIVES, close, found, read_sections, unpack
 from surface import listed_lines
 
 WITH_RESTORES = sorted(ARCHIVES.glob("*b823de9c.tar.zst"))  # of the log levels 1, 7 and 9
+
+
+def without_gaps(cluster, entry):
+    """Before 0.8.0, a size also counted the unused ends of chunks. The section `bytes` checks what is counted here."""
+    listed = re.fullmatch(r"path=(.*) type=file size=(\d+) .*", entry)
+    if not listed or int(listed[2]) <= 64 << 20:
+        return entry
+    return entry.replace(f" size={listed[2]} ", f" size={len(cluster.run('cat', listed[1]))} ")
 
 
 class Archives(unittest.TestCase):
@@ -29,6 +38,8 @@ class Archives(unittest.TestCase):
         self.assertGreater(len(expected), 7)
         if not with_events:
             del expected["events"]
+        if "entries" in expected:
+            expected["entries"] = [without_gaps(cluster, entry) for entry in expected["entries"]]
         for section, lines in expected.items():
             if section == "events":  # more may have happened since
                 self.assertEqual(here[section][:len(lines)], lines, section)

@@ -29,7 +29,7 @@ class Guides(ClusterTest):
 
     def run_script(self, script):
         environment = dict(manual.environment(self.cluster), PYTHONPATH=str(ROOT / "client_cli/python"),
-                           GFS_LIBRARY=str(Path(BIN).resolve().parent / "lib/libgfs.so.0"))
+                           GFS_LIBRARY=str(Path(BIN).resolve().parent / "lib/libgfs.so.1"))
         done = subprocess.run(["sh", "-ex", "-c", script], cwd=self.work, env=environment, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=300)
         self.assertEqual(done.returncode, 0, done.stderr)

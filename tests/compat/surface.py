@@ -169,7 +169,8 @@ def verbs(sources: Sources) -> Iterator[str]:
     shared: dict[str, str] = {}  # what makes or holds lists of options, by name
     commands = ""
     for source in sources.files:
-        for match in re.finditer(r"std::vector<Option>&? (\w+)(?:\([^;{]*\))? ?\{|Command \w+\{", source.text):
+        for match in re.finditer(r"(?:std::vector<Option>&?|constexpr Option) (\w+)(?:\([^;{]*\))? ?\{|Command \w+\{",
+                                 source.text):
             block = block_at(source.text, match.end() - 1)
             if match.group(1) is None:
                 commands += block

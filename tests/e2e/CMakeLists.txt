@@ -31,6 +31,7 @@ gfs_e2e(snapshot_verbs snapshot Verbs)
 gfs_e2e(snapshot_busy_tree snapshot OneMoment)
 set_property(TEST e2e_snapshot_busy_tree APPEND PROPERTY ENVIRONMENT "GFS_E2E_FILES=2000")  # scripts/campaign: 10,000
 
+gfs_e2e(content content/content)  # scripts/campaign has the long run
 gfs_e2e(congestion congestion)
 gfs_e2e(live_events live_events)
 gfs_e2e(work work)
@@ -65,6 +66,7 @@ gfs_e2e(files_copies files/copies)
 gfs_e2e(files_locked_snapshots files/locked_snapshots MisusedKey)
 gfs_e2e(files_locked_snapshots_commands files/locked_snapshots Commands)
 gfs_e2e(files_lost_chunks files/lost_chunks)
+gfs_e2e(files_offsets files/offsets)
 gfs_e2e(files_packs files/packs)
 gfs_e2e(files_races files/races)
 

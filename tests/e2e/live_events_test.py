@@ -12,7 +12,7 @@ import mounts
 from harness import BIN, SLOW, SOURCE, ClusterTest, main, wait_for
 
 PACKAGE = f"{SOURCE}/client_cli/python"
-os.environ["GFS_LIBRARY"] = f"{BIN}/../lib/libgfs.so.0"
+os.environ["GFS_LIBRARY"] = f"{BIN}/../lib/libgfs.so.1"
 sys.dont_write_bytecode = True
 sys.path.append(PACKAGE)
 import gfs  # noqa: E402

@@ -112,7 +112,7 @@ class Sharing(LocalTest):
             self.data = self.work / name
             host = self.shell()
             self.shell()
-            variables = dict(os.environ, GFS_MASTER=self.address(), GFS_LIBRARY=f"{BIN}/../lib/libgfs.so.0",
+            variables = dict(os.environ, GFS_MASTER=self.address(), GFS_LIBRARY=f"{BIN}/../lib/libgfs.so.1",
                              PYTHONPATH=f"{SOURCE}/client_cli/python")
             subprocess.run([sys.executable, "-c", script, str(host.process.pid)], env=variables, check=True, timeout=60)
             self.assertEqual(self.cli("cat", "/b").count("1"), 3000000)

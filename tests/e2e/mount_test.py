@@ -352,6 +352,14 @@ class SeveralClients(MountTest):
         cluster.cli("trash", "restore", f"{self.remote}/d")
         wait_for("two names", lambda: (self.a / "f").stat().st_nlink == 2)
 
+    def test_a_line_for_a_queue_fails_at_its_write(self):
+        cluster.cli("rappend", f"{self.remote}/queue", stdin=b"job\n")
+        cluster.cli("cp", f"{self.remote}/queue", f"{self.remote}/copy")
+        for name in "queue", "copy":
+            with open(self.a / name, "ab", 0) as file:
+                self.assertRaisesRegex(OSError, "Invalid argument", file.write, b"line\n")
+            self.assertEqual((self.a / name).stat().st_size, 19)
+
     def test_a_file_is_seen_to_grow_before_it_is_synced(self):
         os.write(self.open(self.a / "large"), bytes(MIB + 1))
         os.write(self.open(self.a / "log", os.O_WRONLY | os.O_CREAT | os.O_APPEND), b"line\n")

@@ -317,7 +317,7 @@ class Partitions(Scenario):
 
     def begin_log(self):
         """Starts appends to /log. Returns the number of its primary, and the load."""
-        self.cluster.cli("append", "/log", stdin=b"begin\n")
+        self.cluster.cli("rappend", "/log", stdin=b"begin\n")
         chunk = self.cluster.json("chunk", "ls", "/log")[0]
         appending = AppendLoad(self.cluster, "/log")
         self.addCleanup(appending.process.kill)
@@ -350,7 +350,7 @@ class Partitions(Scenario):
                    lambda views: views["master"] == "up" and views["gossip at the master"].startswith("alive"), 60)
         records = appending.end()
         # There was one primary at a time: each acknowledged record is there once, in order.
-        self.assertEqual(self.cluster.cli("records", "/log").stdout.splitlines(), records)
+        self.assertEqual(self.cluster.cli("records", "/log").stdout.splitlines(), [b"begin", *records])
         self.tell(f"{len(records)} records acknowledged, all there, once")
         wait_for("equal replicas", lambda: self.cluster.cli("chunk", "verify", "/log", check=False).returncode == 0, 60)
         self.check_all()

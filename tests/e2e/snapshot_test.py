@@ -389,7 +389,8 @@ class OneMoment(ClusterTest):
         began = time.monotonic()
         to = os.path.join(self.work, "fetched")
         shutil.rmtree(to, ignore_errors=True)
-        self.cluster.cli("get", "-r", path, to, timeout=600)
+        state = ["--incomplete"] if path == self.tree else []  # its writers never close their files
+        self.cluster.cli("get", "-r", *state, path, to, timeout=600)
         self.fetched_s.append(time.monotonic() - began)
         return to
 

@@ -18,7 +18,7 @@ class StoppedPrimary(ClusterTest):
         return self.cluster.json("chunk", "ls", FILE)[0]
 
     def test_appends_continue_without_a_stopped_primary(self):
-        self.cluster.cli("append", FILE, stdin=b"begin\n")
+        self.cluster.cli("rappend", FILE, stdin=b"begin\n")
         before = self.chunk()
         primary = next(m for m in before["members"] if m["server"] == before["primary"])
         victim = next(d for d in self.cluster.chunkservers if primary["address"] in d.arguments)
@@ -67,7 +67,7 @@ class StoppedPrimary(ClusterTest):
         self.assertNotEqual(changed["primary"], before["primary"])
         # The file has each acknowledged record once, and no other.
         lines = self.cluster.cli("records", FILE).stdout.splitlines()
-        self.assertEqual(lines, [b"record %d" % i for i in range(len(answers))])
+        self.assertEqual(lines, [b"begin"] + [b"record %d" % i for i in range(len(answers))])
         wait_for("equal replicas", lambda: self.cluster.cli("chunk", "verify", FILE, check=False).returncode == 0, 60)
         print(f"stopped -> another version seen {noticed - stopped:.2f} s, resumed {resumed - noticed:.3f} s later; "
               f"{len(answers)} records")

@@ -13,6 +13,7 @@ set_tests_properties(library_fetched_configured PROPERTIES LABELS long)
 set_tests_properties(library_fetched_built PROPERTIES LABELS campaign)  # builds libgfs twice
 gfs_process_test(library library_test.py)
 gfs_process_test(python python_test.py)
+gfs_process_test(library_open_files open_files_test.py)
 gfs_process_test(python_fsspec fsspec_test.py)
 gfs_process_test(python_worker worker_test.py)
 gfs_process_test(python_nats nats_test.py)

@@ -108,7 +108,7 @@ class Arrivals(ClusterTest):
         library = Path(BIN, "../lib").resolve()
         for compiler, name, source in (("cc", "c_program.c", C_PROGRAM), ("c++", "cpp_program.cc", CPP_PROGRAM)):
             Path(self.work, name).write_text(source)
-            subprocess.run([compiler, name, "-o", Path(name).stem, f"-I{SOURCE}/client_cli/c", library / "libgfs.so.0",
+            subprocess.run([compiler, name, "-o", Path(name).stem, f"-I{SOURCE}/client_cli/c", library / "libgfs.so.1",
                             f"-Wl,-rpath,{library}"], cwd=self.work, check=True)
         shutil.copytree(f"{SOURCE}/client_cli/javascript", f"{self.work}/package",
                         ignore=shutil.ignore_patterns("node_modules"))

@@ -68,6 +68,15 @@ void open_file_is_an_inode(gfs::Client& gfs) {
   CHECK(contents(gfs, "/inode/log") == std::string("new\0\0", 5));
 }
 
+void appends_go_to_the_end(gfs::Client& gfs) {
+  gfs::File one = gfs.open("/lines", GFS_APPEND), two = gfs.open("/lines", GFS_APPEND);
+  CHECK(one.append("one ") == 0 && two.append("two ") == 4 && one.append("three") == 8);
+  CHECK(two.read(two.begin(), 100) == "one two three" && two.size() == 13);
+  FAILS(GFS_INVALID_ARGUMENT, one.write(0, "at an offset"));
+  FAILS(GFS_INVALID_ARGUMENT, gfs.open("/lines", GFS_WRITE).append("in another mode"));
+  FAILS(GFS_INVALID_ARGUMENT, gfs.append("/lines", "a record"));
+}
+
 void links_are_followed(gfs::Client& gfs) {
   gfs.mkdir("/links/real");
   gfs.put("/links/real/file", "contents");
@@ -159,15 +168,16 @@ void trees_are_copied(gfs::Client& gfs, const std::string& local) {
 }
 
 void retries_append_nothing(gfs::Client& gfs, const std::string& masters) {
-  const std::uint64_t first = gfs.append("/once", "first", {"worker", 5});
-  const std::uint64_t second = gfs.append("/once", "second", {"worker", 900});
+  const std::uint64_t first = gfs.append("/once", "first", {"worker", 5, 1ms});
+  const std::uint64_t second = gfs.append("/once", "second", {"worker", 900, 1ms});
   gfs::Client restarted(masters);
-  CHECK(restarted.append("/once", "first", {"worker", 5}) == first);
+  CHECK(restarted.append("/once", "first", {"worker", 5, 1ms}) == first);
   CHECK(restarted.append("/once", "second", {"worker", 900, 1ms}) == second);
-  FAILS(GFS_CONFLICT, restarted.append("/once", "other", {"worker", 900}));
-  FAILS(GFS_RECORD_EXPIRED, restarted.append("/once", "late", {"worker", 6}));
-  FAILS(GFS_INVALID_ARGUMENT, restarted.append("/once", "zero", {"worker", 0}));
-  restarted.append("/once", "third", {"another worker", 5});
+  FAILS(GFS_CONFLICT, restarted.append("/once", "other", {"worker", 900, 1ms}));
+  FAILS(GFS_RECORD_EXPIRED, restarted.append("/once", "late", {"worker", 6, 1ms}));
+  FAILS(GFS_INVALID_ARGUMENT, restarted.append("/once", "zero", {"worker", 0, 1ms}));
+  FAILS(GFS_INVALID_ARGUMENT, restarted.append("/once", "undated", {"worker", 901}));
+  restarted.append("/once", "third", {"another worker", 5, 1ms});
   gfs.append_sync("/once");
   CHECK(gfs.get_policy("/once").bytes == gfs.stat("/once").size);  // the master knows the size
   CHECK(records(gfs, "/once") == Texts({"first", "second", "third"}));
@@ -293,6 +303,7 @@ void cluster_is_described(gfs::Client& gfs) {
 int main(int, char** argv) {
   gfs::Client gfs(argv[1]);
   open_file_is_an_inode(gfs);
+  appends_go_to_the_end(gfs);
   links_are_followed(gfs);
   small_files_share_chunks(gfs, argv[2]);
   trees_are_copied(gfs, argv[2]);

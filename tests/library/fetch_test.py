@@ -120,7 +120,7 @@ class Built(Fetched):
                 shutil.rmtree(self.work / "build")
                 installed = [str(one.relative_to(self.work / "installed"))
                              for one in (self.work / "installed").rglob("*") if one.is_file()]
-                self.assertEqual(sorted(installed), ["bin/app", "lib/libgfs.so.0"])
+                self.assertEqual(sorted(installed), ["bin/app", "lib/libgfs.so.1"])
                 self.assertIn("picture 2", succeed(self.work / "installed/bin/app", cluster.address))
                 cluster.cli("rm", "-r", "/cameras")
 

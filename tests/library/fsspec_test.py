@@ -189,6 +189,26 @@ class Filesystem(unittest.TestCase):
                 self.assertTrue(fs.cat(self.path).endswith(line.encode()))
         self.assertEqual(fs.cat(self.path), "1\n2\n".encode("utf-8-sig"))
 
+    def test_readers_and_appenders_share_a_file(self):
+        fs.pipe(self.path, b"0")
+        with fs.open(self.path) as reader, fs.open(self.path, "ab") as one, fs.open(self.path, "ab") as two:
+            self.assertEqual(reader.read(), b"0")
+            for number, file in enumerate((one, two, one), 1):
+                file.write(b"%d" % number)
+                file.flush()
+            self.assertEqual(reader.read(), b"123")
+
+    def test_a_half_written_file_replaces_no_download(self):
+        local = self.local / "copy"
+        local.write_bytes(b"good")
+        with fs.open(self.path, "xb") as file:
+            file.write(b"half")
+            file.flush()
+            self.assertRaises(gfs.Error, fs.get, self.path, str(local))
+            self.assertEqual(local.read_bytes(), b"good")
+            fs.get(self.path, str(local), incomplete=True)
+            self.assertEqual(local.read_bytes(), b"half")
+
     def test_files_are_seekable_in_every_mode(self):
         for mode, name in (("wb", "a"), ("r+b", "b")):
             with fs.open(self.path, mode) as file, zipfile.ZipFile(file, "w" if mode == "wb" else "a") as archive:

@@ -17,7 +17,7 @@ from harness import BIN, SLOW, SOURCE, Cluster, main  # noqa: E402
 
 HERE = Path(__file__).parent / "javascript"
 PACKAGE = Path(SOURCE) / "client_cli/javascript"
-LIBRARY = Path(BIN).parent / "lib/libgfs.so.0"
+LIBRARY = Path(BIN).parent / "lib/libgfs.so.1"
 
 
 class JavaScript(unittest.TestCase):
@@ -80,7 +80,17 @@ class JavaScript(unittest.TestCase):
         self.run_program("calls.mjs")
 
     def test_links_copies_queues_and_policies(self) -> None:
-        self.assertIn("/k/never closed was not written", self.run_program("capabilities.mjs")[1])
+        self.run_program("capabilities.mjs")
+
+    def test_a_file_that_is_left_open_is_stored_unless_it_may_be_incomplete(self) -> None:
+        for how, code, is_stored in (("file", 0, True), ("stream", 0, True), ("stream and exit", 0, True),
+                                     ("status 3", 3, False), ("exception", 1, False), ("failed worker", 0, False),
+                                     ("stalled source", 0, False)):
+            with self.subTest(how):
+                self.cluster.cli("put", "-f", "-", "/left", stdin=b"old")
+                errors = self.run_program("left_open.mjs", "/left", how, code=code)[1]
+                self.assertEqual(self.cluster.cli("cat", "/left").stdout, b"new" if is_stored else b"old")
+                self.assertEqual("/left was left open, and was not stored" not in errors, is_stored, errors)
 
     def test_subscriptions_wait_through_an_outage(self) -> None:
         self.run_program("outage.mjs", str(self.cluster.master.process.pid))
@@ -138,8 +148,8 @@ class JavaScript(unittest.TestCase):
 
     def test_missing_library_says_what_to_install(self) -> None:
         program = 'import { Client } from "gfs"; new Client("tcp://127.0.0.1:1")'
-        errors = self.run_program("--input-type=module", "-e", program, code=1, GFS_LIBRARY="/none/libgfs.so.0")[1]
-        self.assertRegex(errors, r"/none/libgfs\.so\.0.*Install the Debian package gfs")
+        errors = self.run_program("--input-type=module", "-e", program, code=1, GFS_LIBRARY="/none/libgfs.so.1")[1]
+        self.assertRegex(errors, r"/none/libgfs\.so\.1.*Install the Debian package gfs")
 
     def test_types(self) -> None:
         self.install("typescript@7", "@types/node@26")

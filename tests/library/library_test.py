@@ -35,7 +35,7 @@ class Library(unittest.TestCase):
         cls.addClassCleanup(shutil.rmtree, cls.prefix)
         for component in ("library", "development"):
             run("cmake", "--install", BUILD, "--prefix", cls.prefix, "--component", component)
-        cls.library = next(cls.prefix.glob("lib*/**/libgfs.so.0"))
+        cls.library = next(cls.prefix.glob("lib*/**/libgfs.so.1"))
         cls.path = {"LD_LIBRARY_PATH": str(cls.library.parent)}
         cls.cluster = Cluster().format_and_start()
         cls.addClassCleanup(cls.cluster.close)

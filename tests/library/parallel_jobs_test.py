@@ -48,7 +48,7 @@ class Programs(unittest.TestCase):
                 client.append("/gates/records", row)
             for writer in writers:
                 writer.join()
-            assert client.stat("/gates/events.csv").size > len(client.read("/gates/events.csv")), "there is no gap"
+            assert client.chunks("/gates/events.csv")[1].offset < 64 << 20, "there is no gap"
 
         # What an installation of the package would register.
         installed = Path(cls.work, "gfs-0.dist-info")

@@ -66,7 +66,7 @@ def setUpModule():
     install()
     cluster = Cluster().format_and_start()
     unittest.addModuleCleanup(cluster.close)
-    os.environ.update(GFS_LIBRARY=str(LIBRARY / "libgfs.so.0"), GFS_MASTER=cluster.address)
+    os.environ.update(GFS_LIBRARY=str(LIBRARY / "libgfs.so.1"), GFS_MASTER=cluster.address)
     site.addsitedir(str(next((work / "env/lib").glob("python*/site-packages"))))
     import gfs
     client = gfs.Client()
@@ -122,7 +122,7 @@ class Installed(unittest.TestCase):
             import gfs, threading
             client = gfs.Client()
             client.append("/exit", b"x")
-            streams = [client.follow("/exit", 18), client.consume("/exit", "g"), client.watch()]
+            streams = [client.follow("/exit", 17), client.consume("/exit", "g"), client.watch()]
             file = client.open("/late", "w")
             file.write("written at the exit")
             class Cycle: pass
@@ -388,8 +388,6 @@ class Calls(unittest.TestCase):
             self.assertEqual(client.read(self.path), b"new")
         client.open(self.path, "w")  # forgotten, as if Ctrl+C came before its `with` block
         self.assertEqual(client.read(self.path), b"new")
-        client.open(self.path, "w").write("forgotten")
-        self.assertEqual(client.read(self.path), b"forgotten")
         client.open(self.path, "w").close()
         self.assertEqual(client.read(self.path), b"")
 
@@ -487,6 +485,9 @@ class Calls(unittest.TestCase):
             (ValueError, lambda: client.watch(start="yesterday")),
             (ValueError, lambda: client.watch(kinds=[])),
             (ValueError, lambda: client.append(self.path, b"", writer="me")),
+            (ValueError, lambda: client.append(self.path, b"", writer="me", sequence=1)),
+            (ValueError, lambda: client.open(self.path, "r+", incomplete=True)),
+            (TypeError, lambda: client.open(self.path, gapless=True)),
             (ValueError, lambda: client.chmod(self.path, -1)),
             (ValueError, lambda: client.set_policy(self.path, replicas=-2)),
             (ValueError, lambda: client.set_policy(self.path, ack="some")),
@@ -589,8 +590,8 @@ class Calls(unittest.TestCase):
         dead = self.folder + "/dead"
         with client.consume(self.path, "workers", dead_letter=dead, max_tries=2, delay=0.01,
                             wait_for_file=True) as queue:
-            offset = client.append(self.path, b"poison", writer="me", sequence=1)
-            self.assertEqual(gfs.Client().append(self.path, b"poison", writer="me", sequence=1), offset)
+            offset = client.append(self.path, b"poison", writer="me", sequence=1, since=1)
+            self.assertEqual(gfs.Client().append(self.path, b"poison", writer="me", sequence=1, since=1), offset)
             attempts = []
             for _ in range(2):
                 attempts.append(next(queue))
@@ -631,7 +632,7 @@ class Calls(unittest.TestCase):
 
     def test_closing_ends_a_loop_on_another_thread(self):
         client.append(self.path, b"")
-        stream = client.follow(self.path, 1)
+        stream = client.follow(self.path, client.stat(self.path).size)
         threading.Timer(0.1, stream.close).start()
         self.assertEqual(list(stream), [])
 
@@ -657,7 +658,7 @@ class Calls(unittest.TestCase):
 
     def test_interrupt(self):
         client.append(self.path, b"")
-        stream = client.follow(self.path, 1)
+        stream = client.follow(self.path, client.stat(self.path).size)
         self.assertLess(self.interrupted(lambda: next(stream)), 2)
         self.assertLess(self.interrupted(gfs.Client("127.0.0.1:1").listdir), 2)
         self.assertEqual(client.listdir(self.folder), ["file"])

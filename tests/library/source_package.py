@@ -7,7 +7,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).parents[1] / "e2e"))
 from harness import BIN, SOURCE, Cluster, ClusterTest, main, wait_for  # noqa: E402
 
-os.environ.update(PYTHONPATH=f"{SOURCE}/client_cli/python", GFS_LIBRARY=f"{BIN}/../lib/libgfs.so.0")
+os.environ.update(PYTHONPATH=f"{SOURCE}/client_cli/python", GFS_LIBRARY=f"{BIN}/../lib/libgfs.so.1")
 sys.path.insert(0, os.environ["PYTHONPATH"])
 import gfs  # noqa: E402
 

@@ -71,10 +71,10 @@ class Splits(unittest.TestCase):
         records = [struct.pack("i", number) + inner * 70 for number in range(12)]
         for number, record in enumerate(records[:11], 1):
             for _ in range(2):  # the second append is a retry
-                self.client.append(self.path, record, writer="w", sequence=number)
+                self.client.append(self.path, record, writer="w", sequence=number, since=1)
         first, second = self.client.splits(self.path, "records")
         offset = self.client.append(self.path, records[11])
-        self.assertEqual((first.offset, second.offset, second.offset + second.length), (0, CHUNK, offset))
+        self.assertEqual((first.offset, second.offset, second.offset + second.length), (0, first.length, offset))
         rest = self.client.splits(self.path, "records", offset=offset)
         self.assertTrue(self.data_of([first, second]) == records[:11] and self.data_of(rest) == records[11:])
 

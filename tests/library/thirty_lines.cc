@@ -15,7 +15,9 @@ int main(int, char** argv) {
     std::cout << next.data << '\n';
     queue.done(next);
   }
-  gfs.open("/cameras/settings", GFS_REPLACE).write(0, "half of them");  // never closed, so the old contents are kept
+  gfs::File replacement = gfs.open("/cameras/settings", GFS_REPLACE);
+  replacement.write(0, "half of them");
+  replacement.drop();  // the old contents are kept
   if (gfs.read("/cameras/settings", 0, 100) != "brightness = 3\n") return 1;
   for (const std::string& name : gfs.list("/cameras")) std::cout << name << '\n';
   try {

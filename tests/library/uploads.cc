@@ -6,8 +6,8 @@ int main(int, char** words) {
   using namespace std::chrono_literals;
   gfs::Client gfs;
   if (words[1] == std::string("read")) {
-    gfs::File file = gfs.open(words[2], GFS_READ_GAPLESS);
-    std::cout << file.read(0, file.size());
+    gfs::File file = gfs.open(words[2]);
+    std::cout << file.read(file.begin(), file.size());
     return file.read(UINT64_MAX, 1).empty() ? 0 : 1;
   }
   gfs::ConsumeOptions options;

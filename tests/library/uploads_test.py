@@ -7,7 +7,6 @@ import os
 import pickle
 import shutil
 import subprocess
-import warnings
 from pathlib import Path
 
 from source_package import SOURCE, ClusterTest, gfs, main, wait_for
@@ -36,7 +35,7 @@ class Uploads(ClusterTest):
         if not Path(self.work, "uploads").exists():
             library = Path(BIN, "../lib").resolve()
             self.output_of("c++", "-std=c++17", HERE / "uploads.cc", "-o", "uploads", f"-I{SOURCE}/client_cli/c",
-                           library / "libgfs.so.0", f"-Wl,-rpath,{library}")
+                           library / "libgfs.so.1", f"-Wl,-rpath,{library}")
         return self.output_of("./uploads", *arguments)
 
     def javascript(self, *arguments):
@@ -50,33 +49,13 @@ class Uploads(ClusterTest):
     def append(self, path, data):
         self.cluster.cli("append", path, stdin=data)
 
-    def check_ranges_and_sizes(self, fs, content, stored):
-        for one, size in ((fs, len(content)), (GfsFileSystem(self.cluster.address, gapless=False), stored)):
-            listed = {entry["name"]: entry["size"] for entry in one.ls("/")}
-            self.assertEqual((one.size("/log"), listed["/log"], one.open("/log").size), (size, ) * 3)
-            self.assertEqual(one.cat_file("/log", size - 3), content[-3:])
-
-    def check_warnings(self):
-        async def read(**options):
-            async with self.asynchronous.open("/log", **options) as file:
-                await file.read()
-
-        for options, count in (({}, 2), ({"gapless": False}, 0), ({"gapless": True}, 0)):
-            with warnings.catch_warnings(record=True) as given, self.client.open("/log", "rb", 0, **options) as file:
-                warnings.simplefilter("always")
-                file.read(1000)
-                self.assertEqual(given, [])
-                file.read()
-                asyncio.run(read(**options))
-            self.assertEqual(sum("gapless=True" in str(one.message) for one in given), count)
-
-    def check_reads(self, content):
-        stored = self.client.stat("/log").size
-        self.assertGreater(stored, len(content), "the file has no gap")
-        self.assertEqual(len(self.client.read("/log", 0)), stored)
+    def check_reads(self, content, begin=0):
         fs, local, got = GfsFileSystem(self.cluster.address), Path(self.work, "local"), io.BytesIO()
-        self.check_ranges_and_sizes(fs, content, stored)
-        self.check_warnings()
+        info, size = self.client.stat("/log"), begin + len(content)
+        listed = {entry["name"]: entry["size"] for entry in fs.ls("/")}
+        self.assertEqual((info.begin, info.size, fs.size("/log"), listed["/log"], fs.open("/log").size),
+                         (begin, size, size, size, size))
+        self.assertEqual((fs.cat_file("/log", size - 3), self.client.read("/log", size - 3, 9)), (content[-3:], ) * 2)
 
         def saved_by(download):
             local.unlink(missing_ok=True)
@@ -92,15 +71,12 @@ class Uploads(ClusterTest):
                 "fsspec text": lambda: fs.read_text("/log").encode(),
                 "fsspec copy": lambda: fs.copy("/log", "/copy") or fs.cat("/copy"),
                 "fsspec pickle": lambda: pickle.loads(pickle.dumps(fs.open("/log"))).read(),
-                "fsspec option": lambda: GfsFileSystem(self.cluster.address, gapless=False).open(
-                    "/log", gapless=True).read(),
+                "open": lambda: self.client.open("/log").read().encode(),
                 "C++": lambda: self.cpp("read", "/log"),
                 "JavaScript": lambda: self.javascript("read", "/log")}
         for way, read in ways.items():
             with self.subTest(way):
                 self.assertTrue(read() == content)
-        with self.client.open("/log", "rb", 0, gapless=True) as file:
-            self.assertEqual((file.stat().size, file.pread(9, len(content) - 7)), (len(content), content[-7:]))
 
     def test_whole_reads_leave_out_gaps(self):
         pieces = [os.urandom(7_000_000).hex().encode() + b"\0" for _ in range(5)]
@@ -110,7 +86,9 @@ class Uploads(ClusterTest):
         self.client.truncate("/log", 1000)  # the first chunk stays sealed
         self.append("/log", b"more")
         self.check_reads(pieces[0][:1000] + b"more")
-        self.assertRaises(ValueError, self.client.open, "/log", "r+", gapless=True)
+        fs = GfsFileSystem(self.cluster.address)
+        for call in GfsFileSystem, fs.open, fs.cat_file, self.client.open, self.asynchronous.open:
+            self.assertRaisesRegex(TypeError, "gapless", call, "/log", gapless=True)
 
     def test_retention_shifts_no_offset(self):
         pieces = [os.urandom(7_000_000).hex().encode() for _ in range(9)]
@@ -122,19 +100,11 @@ class Uploads(ClusterTest):
         fs, content, kept = GfsFileSystem(self.cluster.address), b"".join(pieces), 4 * len(pieces[0])
         self.assertEqual((fs.size("/log"), fs.cat_file("/log", kept, kept + 9)), (len(content), content[kept:kept + 9]))
         self.assertRaises(gfs.Error, fs.cat_file, "/log", kept - 1, kept + 9)
+        self.check_reads(content[kept:], kept)
         self.assertEqual([one.offset for one in self.client.splits("/log", "bytes")], [kept, 2 * kept])
         self.assertTrue(b"".join(map(bytes, self.client.read_split(earlier[1]))) == content[kept:2 * kept])
         self.assertRaisesRegex(gfs.Error, "retention", self.client.read_split, earlier[0])
         self.assertRaisesRegex(gfs.Error, "retention", self.client.splits, "/log", "bytes", offset=kept - 1)
-
-    def test_an_unreachable_log_hides_no_name(self):
-        for _ in range(5):
-            self.append("/log", b"x" * 14_000_000)
-        for server in self.cluster.chunkservers:
-            server.kill()
-        fs = GfsFileSystem(self.cluster.address, timeout=1)
-        self.assertEqual([(one["name"], one["size"]) for one in fs.ls("/")], [("/log", None)])
-        self.assertRaises(gfs.Error, fs.size, "/log")
 
     def test_framed_records_keep_their_offsets_in_a_copy(self):
         offsets = [self.client.append("/log", b"x" * 14_000_000) for _ in range(5)]

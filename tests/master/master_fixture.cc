@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "bus/messages/cluster/written_chunks.h"
+#include "master/state/chunks/chunk.h"
+
 namespace gfs::master {
 
 namespace {
@@ -17,6 +20,14 @@ struct FakeReplicas {
         return order.handle == handle && order.version == position.version;
       };
       if (std::ranges::any_of(led_before, is_interrupted)) position.length = 100;
+    }
+    co_return reply;
+  }
+  Task<bus::MeasureChunks::Reply> measure(bus::MeasureChunks ask, bus::Caller /*caller*/) {
+    bus::MeasureChunks::Reply reply;
+    for (const ChunkHandle handle : ask.handles) {
+      const bus::ReportChunks::Held* replica = server.holding(handle);
+      reply.replicas.push_back({replica != nullptr ? replica->version : Version(), kChunkSize, kChunkSize});
     }
     co_return reply;
   }
@@ -275,6 +286,7 @@ Task<> FakeServer::join() {
 Task<> FakeServer::run() {
   FakeReplicas replicas{*this, configured};
   endpoint_->serve<&FakeReplicas::read>(replicas);
+  endpoint_->serve<&FakeReplicas::measure>(replicas);
   endpoint_->serve<&FakeReplicas::extend>(replicas);
   while (true) {
     Result<> joined = co_await join().outcome();

@@ -201,6 +201,11 @@ class RandomOps {
   }
 
   OpBody expiring(const MasterState& state) {
+    if (state.level() >= 10 && random_.chance(0.2)) {
+      const InodeId sparse = file(state);
+      const ChunkHandle handle = state.chunks().at(sparse, static_cast<std::uint32_t>(random_.below(3)));
+      return NoteHolesOp{{{handle, random_.below(2 * state.chunk_size())}}, {sparse}};
+    }
     if (state.level() >= 9 && random_.chance(0.1)) return work();
     if (state.level() >= 9 && random_.chance(0.1)) return sharing(state);
     if (state.level() >= 8 && random_.chance(0.05)) {
@@ -471,6 +476,8 @@ class RandomOps {
         return TrimHeadOp{file(state), static_cast<std::uint32_t>(random_.below(4)),
                           static_cast<std::uint32_t>(random_.below(4))};
       case 47:
+        if (state.level() >= 10 && state.index() % 2 == 0)
+          return MarkAppendOp{.inode = file(state), .kind = static_cast<bus::AppendKind>(1 + state.index() / 2 % 2)};
         return MarkAppendOp{file(state), static_cast<std::uint32_t>(state.index() % 3)};
       default:
         return SetPolicyOp{path(), random_.chance(0.5) ? bus::AckMode::primary : bus::AckMode::all};

@@ -11,7 +11,7 @@ from urllib.parse import quote, unquote
 
 from watching import get, harness, kill_leading_machine, start_cluster, start_machines, view
 
-os.environ["GFS_LIBRARY"] = f"{harness.BIN}/../lib/libgfs.so.0"
+os.environ["GFS_LIBRARY"] = f"{harness.BIN}/../lib/libgfs.so.1"
 sys.path.append(f"{harness.SOURCE}/client_cli/python")
 import gateways  # noqa: E402
 import gfs  # noqa: E402

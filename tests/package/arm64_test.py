@@ -61,7 +61,7 @@ class Linking(unittest.TestCase):
             names = subprocess.check_output(["patchelf", "--print-needed", path], text=True).split()
             return {name for name in names if not name.startswith("ld-linux")}
 
-        for file in ("bin/gfs-cli", "lib/libgfs.so.0"):
+        for file in ("bin/gfs-cli", "lib/libgfs.so.1"):
             self.assertEqual(needed(ROOT / "build/package-arm64" / file), needed(ROOT / "build/package" / file), file)
 
 

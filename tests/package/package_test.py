@@ -84,7 +84,7 @@ class Package(unittest.TestCase):
         self.assertEqual(owners, "gfs 700\ngfs 700\n")
 
     def the_library_has_what_it_needs(self, machine: Machine) -> None:
-        needs = machine.run("sh", "-c", "ldd /usr/lib/*/libgfs.so.0")
+        needs = machine.run("sh", "-c", "ldd /usr/lib/*/libgfs.so.1")
         self.assertNotIn("not found", needs)
 
     def units_are_confined(self, machine: Machine) -> None:

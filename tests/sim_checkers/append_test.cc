@@ -148,32 +148,32 @@ TEST_F(AppendCheckerTest, OnlySyncedRecordsAreCertainAfterAFullPowerCut) {
   EXPECT_NE(violation().find("is not there"), std::string::npos);
 }
 
-TEST(Records, GapsEndWithTheirChunk) {
+TEST(Records, FollowEachOtherWithoutZeros) {
   const std::string first(record_of({0, 1, 1}, kRecordMin).view());
   const std::string second(record_of({0, 2, 700}, 5000).view());
   const std::uint64_t begin = kChunk - first.size() - 100;
-  const std::string text = first + std::string(100, '\0') + second;
-  Parsed parsed = parse_records(text, begin, kChunk);
+  const std::string text = first + second;
+  Parsed parsed = parse_records(text, begin);
   EXPECT_EQ(parsed.wrong, "");
   ASSERT_EQ(parsed.records.size(), 2u);
   EXPECT_EQ(parsed.records[1].name, (RecordName{0, 2, 700}));
-  EXPECT_EQ(parsed.records[1].offset, kChunk);
-  EXPECT_EQ(parsed.end, kChunk + 5000);
+  EXPECT_EQ(parsed.records[1].offset, kChunk - 100);
+  EXPECT_EQ(parsed.end, kChunk + 4900);
 
-  parsed = parse_records(text.substr(0, text.size() - 1), begin, kChunk);  // the read ended within a record
+  parsed = parse_records(text.substr(0, text.size() - 1), begin);  // the read ended within a record
   EXPECT_EQ(parsed.wrong, "");
   EXPECT_EQ(parsed.records.size(), 1u);
 
-  EXPECT_NE(parse_records(text, begin + 1, kChunk).wrong, "");  // zeros that end before the chunk does
+  EXPECT_NE(parse_records(first + std::string(100, '\0') + second, begin).wrong, "") << "a gap is visible";
   std::string torn = text;
   torn[torn.size() - 1] ^= 1;
-  EXPECT_NE(parse_records(torn, begin, kChunk).wrong, "");
-  EXPECT_NE(parse_records("something else", 0, kChunk).wrong, "");
+  EXPECT_NE(parse_records(torn, begin).wrong, "");
+  EXPECT_NE(parse_records("something else", 0).wrong, "");
 }
 
 TEST(Records, OfEverySizeAreParsed) {
   for (std::uint64_t size : {8u, 9u, 15u, 16u, 17u, 1000u, 70000u}) {
-    Parsed parsed = parse_records(record_of({3, 15, 60000}, size).view(), 5, kChunk);
+    Parsed parsed = parse_records(record_of({3, 15, 60000}, size).view(), 5);
     EXPECT_EQ(parsed.wrong, "") << size;
     ASSERT_EQ(parsed.records.size(), 1u) << size;
     EXPECT_EQ(parsed.records[0].size, size);

@@ -49,7 +49,8 @@ TEST_F(ExpiryLimits, AfterARestoreFilesExpireOnlyNearAQuota) {
               works(filesystem->set_directory_policy("/other", {.quota_files = 1})));
   EXPECT_FALSE(works(filesystem->make_directory("/other/a/b", true)));
   EXPECT_TRUE(clip_stays());
-  EXPECT_FALSE(works(filesystem->truncate("/cam/gate/clip", 2000)));
+  ASSERT_TRUE(put("/other/large", std::string(2000, 'l')));
+  EXPECT_FALSE(works(filesystem->create_snapshot("/other/large", "/cam/gate/large")));
   EXPECT_FALSE(clip_stays());
 }
 

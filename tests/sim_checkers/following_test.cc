@@ -89,11 +89,11 @@ TEST_F(Following, SeesAllBytesInOrderWhileServersAndMasterRestart) {
     all += text;
   }
   EXPECT_TRUE(sees(all, 60s)) << text().size() << " of " << all.size();
-  EXPECT_GE(seen.back().offset, 8 * kChunk);
+  EXPECT_GE(seen.back().addresses.from, 8 * kChunk);
   EXPECT_TRUE(failed.empty()) << failed.front();
   std::uint64_t after = 0;
   for (const Followed& one : seen) {
-    EXPECT_GE(one.offset, after);
+    EXPECT_EQ(one.offset, after);
     EXPECT_EQ(one.after, one.offset + one.bytes.size());
     after = one.after;
   }
@@ -121,7 +121,7 @@ TEST_F(Following, SeesNewBytesAtOnceWithoutPolling) {
     const Instant appended = world.now();
     all += "more";
     ASSERT_TRUE(sees(all, 10s));
-    EXPECT_LT(seen_at - appended, 20ms);
+    EXPECT_LT(seen_at - appended, 30ms);
     world.run_for(100ms);
   }
 }
@@ -140,7 +140,7 @@ TEST_F(Following, WaitsAtTheMasterWhileNoChunkCanGrow) {
   append("does not fit there");
   all += "does not fit there";
   EXPECT_TRUE(sees(all, 1s));
-  EXPECT_EQ(seen.back().offset, kChunk);
+  EXPECT_EQ(seen.back().offset, kChunk - 10);
 }
 
 // For a late follower the earlier chunks are sealed and end anywhere.

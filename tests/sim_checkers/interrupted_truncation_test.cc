@@ -148,7 +148,7 @@ TEST_F(InterruptedTruncation, AnOpenFileDoesNotTakeACutForAGap) {
   const auto file = must(filesystem->open(path, client::Filesystem::Open::read));
   must(filesystem->truncate(path, kKept));
   EXPECT_EQ(must(file->read(0, 2 * kKept)).size(), kKept);
-  EXPECT_FALSE(world.run(file->read_gapless(0, 2 * kKept), 60s));
+  EXPECT_FALSE(world.run(file->read_exactly(0, 2 * kKept), 60s));
 }
 
 TEST_F(InterruptedTruncation, IsConcludedBeforeASnapshot) {
@@ -167,8 +167,7 @@ TEST_F(InterruptedTruncation, IsConcludedBeforeAnAppend) {
           const auto log = must(filesystem->open_appender(path));
           must(log->append(Bytes::of("later")));
           must(log->close());
-          // The chunk that was cut stays sealed, so a gap follows it.
-          const std::string kept = before.substr(0, kKept) + std::string(kChunk - kKept, '\0');
+          const std::string kept = before.substr(0, kKept);
           const std::string left = get(path).value();
           EXPECT_TRUE(left == before + "later" || left == kept + "later") << left.size() << " bytes";
           sizes.insert(left.size());
@@ -254,15 +253,6 @@ TEST_F(InterruptedTruncation, ThatExtendsAFileLeavesNoNote) {
           EXPECT_EQ(unfinished_cuts(), 0U);
           sizes.insert(left.size());
         });
-}
-
-TEST_F(InterruptedTruncation, ByAQuotaCutsNothing) {
-  path = "/d/f";
-  must(filesystem->make_directory("/d"));
-  must(filesystem->set_directory_policy("/d", {.quota_bytes = kKept / 2}));
-  append_without_sync();
-  EXPECT_EQ(world.run(filesystem->truncate(path, kKept), 60s).error().code, Code::quota_exceeded);
-  EXPECT_EQ(get(path).value().size(), 9000U);
 }
 
 TEST_F(InterruptedTruncation, SeveralWaitForOneSnapshot) {

@@ -4,6 +4,7 @@
 
 #include "base/mutant.h"
 #include "chunkserver/format/chunk_format.h"
+#include "client_cli/client/addresses.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/follow.h"
 #include "client_cli/client/operations/files_at_risk.h"
@@ -115,14 +116,15 @@ struct LostChunks : ClusterTest {
     } else if (way == "copy") {
       for (transfer::SparseReader reader(*file); (co_await reader.next()).size() > 0;) continue;
     } else if (way == "records") {
-      for (client::RecordReader reader(file, kChunk); co_await reader.next();) continue;
+      for (client::RecordReader reader(file); co_await reader.next();) continue;
     } else if (way == "follow") {
       for (client::Follower follower(*filesystem, "/f"); (co_await follower.next()).after < file->size();) continue;
     } else {
-      for (std::uint64_t at = 0; at < file->size();) {
+      const auto by_address = co_await client::open_by_address(*filesystem, "/f");
+      for (std::uint64_t at = 0; at < by_address->size();) {
         const auto data = co_await filesystem->parts().reader.find_data(file->info().inode, "/f", at);
         if (!data) break;
-        (void)co_await file->read(data->begin, data->end - data->begin);
+        (void)co_await by_address->read(data->begin, data->end - data->begin);
         at = data->end;
       }
     }
@@ -333,7 +335,7 @@ TEST_F(LostChunks, APowerCutWhileALogIsExtendedLeavesAHole) {
     cut_power();
     const Result<std::string> before = get("/f");
     ASSERT_TRUE(before) << before.error().text();
-    const auto log = must(filesystem->open_appender("/f"));
+    const auto log = must(filesystem->open_appender("/f", {.kind = client::AppendKind::records}));
     EXPECT_EQ(must(log->append(Bytes::of("x"))).offset, before->size());
     must(log->close());
   }

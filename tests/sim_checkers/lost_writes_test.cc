@@ -35,7 +35,7 @@ struct LostWrites : MountFixture {
   }
   // The mount learns of the quota only when it sends the write.
   void lose_write_in_background(std::uint64_t at) {
-    ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 1}), 60s));
+    ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 0}), 60s));
     ASSERT_TRUE(world.run(file->write(at, page), 60s));
     world.run_for(5s);
   }
@@ -213,7 +213,7 @@ TEST_F(LostWrites, TheWalIndexKeepsItsLatestBytes) {
 
 TEST_F(LostWrites, TheWalIndexKeepsItsSize) {
   file = attach();
-  ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 1}), 60s));
+  ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 0}), 60s));
   (void)world.run(file->write(offset, page), 60s);
   EXPECT_FALSE(world.run(file->sync(), 60s));
   EXPECT_EQ(world.run(file->status(), 60s).value().size, offset + kPageSize);
@@ -233,7 +233,7 @@ TEST_F(LostWrites, ALostCheckpointDoesNotReadAsTheEndOfTheDatabase) {
   const OpenFile index = attach();
   ASSERT_TRUE(world.run(file->write(offset, page), 60s));
   lock(*index, WalIndex::kCheckpointByte, true);
-  ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 1}), 60s));
+  ASSERT_TRUE(world.run(scene.client().set_directory_policy(kTop, {.quota_bytes = 0}), 60s));
   world.run_for(5s);
   EXPECT_EQ(world.run(file->status(), 60s).value().size, offset + kPageSize);
   const Result<std::string> read = world.run(file->read(offset, kPageSize), 60s);

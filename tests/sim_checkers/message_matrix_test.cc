@@ -83,10 +83,10 @@ const std::set<std::string> kKinds = {
     "server.truncate_chunk",
 };
 const std::set<std::string> kOnlyAfterFailures = {
-    "master.begin_file",    "master.drop_file",   "master.finish_file",    "master.find_chunk",
-    "master.make_readable", "server.accuse",      "server.copy_chunk",     "server.exchange_bytes",
-    "server.test_link",     "server.log_seen",    "server.read_positions", "server.release_chunk",
-    "server.read_origins",  "server.note_dropped"};
+    "master.begin_file",    "master.drop_file",    "master.finish_file",    "master.find_chunk",
+    "master.make_readable", "server.accuse",       "server.copy_chunk",     "server.exchange_bytes",
+    "server.test_link",     "server.log_seen",     "server.read_positions", "server.release_chunk",
+    "server.read_origins",  "server.note_dropped", "server.measure_chunks"};
 
 struct MessageMatrix : testing::Test {
   MessageMatrix() {

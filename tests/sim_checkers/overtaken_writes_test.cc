@@ -63,7 +63,7 @@ TEST_F(OvertakenWrites, AreAwaitedAtTheEndOfAChunkUntilTheFileIsClosed) {
   write_at(kChunk, "z");
   write_at(2 * kChunk, "end");
   const auto reader = world.run(filesystem->open("/f", client::Filesystem::Open::read), 60s).value();
-  ASSERT_TRUE(world.run(reader->read_gapless(0, kChunk), 60s));
+  ASSERT_TRUE(world.run(reader->read_exactly(0, kChunk), 60s));
   EXPECT_EQ(reader->first_unsettled(), 2U) << "`tail -f` stops here";
   client::Follower early(*filesystem, "/f", 2);
   EXPECT_EQ(take(early), "");

@@ -37,10 +37,10 @@ struct Retaining : ClusterTest {
     EXPECT_TRUE(info && info->begin > 0 && info->size - info->begin >= kept);
     return info ? info->begin : 0;
   }
-  // Reads all records from `offset` on. `missed` receives the gap that the first record reports.
+  // Reads all records from `offset` on. `missed` receives the number of expired bytes that the first record reports.
   Task<int> read(std::uint64_t offset, std::uint64_t* missed) {
     std::shared_ptr<client::File> file = co_await filesystem->open("/log", client::Filesystem::Open::read);
-    client::RecordReader reader(file, kChunk, offset);
+    client::RecordReader reader(file, offset);
     int records = 0;
     while (std::optional<Record> record = co_await reader.next()) {
       if (records++ == 0) *missed = record->missed;
@@ -66,7 +66,7 @@ struct Retaining : ClusterTest {
   int made = 0;
 };
 
-TEST_F(Retaining, ExpiredBytesFailADownloadAndAreAHoleForTheNext) {
+TEST_F(Retaining, ExpiredBytesFailADownloadAndTheNextOneSkipsThem) {
   start(3);
   ASSERT_TRUE(world.run(append(300), 120s));
   ASSERT_TRUE(world.run(log->sync(), 60s));
@@ -75,7 +75,10 @@ TEST_F(Retaining, ExpiredBytesFailADownloadAndAreAHoleForTheNext) {
   const std::uint64_t begin = let_go(kChunk);
   EXPECT_EQ(world.run(download.read(0, 10), 60s).error().code, Code::not_kept);
   ASSERT_TRUE(world.run(download.open({.path = "/log"}), 60s));
-  EXPECT_EQ(download.found().record.holes, begin - download.found().expired_gaps) << "cp and tar look at st_blocks";
+  EXPECT_EQ(download.begin(), begin);
+  EXPECT_EQ(world.run(download.read(begin - 1, 10), 60s).error().code, Code::not_kept);
+  EXPECT_EQ(client::record_at(world.run(download.read(begin, 6000), 60s).value().view()).what,
+            client::RecordFound::What::record);
 }
 
 TEST_F(Retaining, LateReadersGoOnWhereTheFileBegins) {
@@ -123,6 +126,7 @@ TEST_F(Retaining, RepeatOfWhatWentIsNotAppendedAgain) {
   const Result<Appended> again = world.run(append_as(later, options), 60s);
   ASSERT_TRUE(again) << again.error().text();
   EXPECT_TRUE(again->repeat);
+  EXPECT_TRUE(again->expired);
   EXPECT_EQ(again->offset, first.offset);
 }
 

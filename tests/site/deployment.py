@@ -93,7 +93,7 @@ class Site:
             subprocess.run(["cp", "-a", f"{pending}/.", pending.parent], check=True)
             shutil.rmtree(pending)
         if self.centre.cli("stat", "/site/.gfs-mirror.next", check=False).returncode == 0:
-            self.centre.cli("cp", "-r", "-f", "/site/.gfs-mirror.next/.", "/site")
+            self.centre.cli("cp", "-r", "-f", "--incomplete", "/site/.gfs-mirror.next/.", "/site")
             self.centre.cli("rm", "-r", "/site/.gfs-mirror.next")
 
     def confirm_mirror(self, name: str) -> bool:

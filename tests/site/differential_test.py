@@ -244,7 +244,7 @@ class Lane:
             before_gap, data = len(log.data), self.random.randbytes(CHUNK // 5 + MIB)
             with self.change("append", [self.cli], log, Version(log.data + data, len(log.data), appended=True)):
                 self.cli.append(log.path, data)
-        assert self.python.client.stat(log.path).size > len(log.data), f"{log.path} has no gap"
+        assert self.python.client.chunks(log.path)[1].offset < CHUNK, f"{log.path} has no gap"
         compare_everywhere(log)
         self.punch(log, (before_gap - 100, MIB))
         compare_everywhere(log)

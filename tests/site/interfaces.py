@@ -7,7 +7,6 @@ from pathlib import Path
 
 import gfs
 import site_gateways
-from content import CHUNK
 from deployment import MOUNTED_AREAS, Site
 from site_writers import S3_WRITERS, WRITERS, directory_of
 from timeline import TIMEOUT
@@ -25,12 +24,14 @@ class Reading:
         return done.stdout
 
 
-def read_with_cli(site: Site, writer: str) -> Reading:
+def read_with_cli(site: Site, writer: str, synced_part: bool = False) -> Reading:
+    """A database stays half-written if its writer was killed, or if a mirror has copied it while it was open."""
     reading, directory = Reading(), directory_of(writer)
+    state = ["--incomplete"] if synced_part or WRITERS[writer].kind == "database" else []
     cli = site.cluster.command("--timeout", "3s")  # the checks repeat a reading that has failed
     read = "records" if WRITERS[writer].kind == "records" else "cat"
     for name in reading.output_of([*cli, "ls", directory]).decode().splitlines():
-        reading.files[name] = reading.output_of([*cli, read, f"{directory}/{name}"])
+        reading.files[name] = reading.output_of([*cli, read, *state, f"{directory}/{name}"])
     return reading
 
 
@@ -47,7 +48,7 @@ def read_with_client(new_client: Callable[[], gfs.Client], writer: str) -> Readi
                 if kind == "records":
                     reading.files[name] = b"".join(record.data + b"\n" for record in records_in(client, path))
                 else:
-                    reading.files[name] = without_gaps(client.read(path)) if kind == "log" else client.read(path)
+                    reading.files[name] = client.read(path, incomplete=kind == "database")
     except gfs.Error as error:
         reading.errors.append(str(error))
     return reading
@@ -94,9 +95,3 @@ def connect(site: Site) -> gfs.Client:
 def records_in(client: gfs.Client, path: str) -> list[gfs.Record]:
     with client.follow(path, to_end=True, report_outages=True) as stream:
         return list(stream)
-
-
-def without_gaps(log: bytes) -> bytes:
-    """Positional reads return zeros for the unused end of a full chunk."""
-    chunks = (log[start:start + CHUNK] for start in range(0, len(log), CHUNK))
-    return b"".join(chunk.rstrip(b"\0") if len(chunk) == CHUNK else chunk for chunk in chunks)

@@ -178,7 +178,7 @@ def check_kept_versions(site: Site, restored_rows: dict[str, set[object]]) -> No
                 reading = Reading()
                 for suffix in "", "-journal", "-wal":
                     if main + suffix in paths:
-                        reading.files["database" + suffix] = client.read(main + suffix)
+                        reading.files["database" + suffix] = client.read(main + suffix, incomplete=True)
                 found |= items_in(writer, reading)
             assert rows <= found, f"the fetch has destroyed {len(rows - found)} rows of {directory_of(writer)}"
         has_kept = client.exists(KEPT)

@@ -156,14 +156,23 @@ class Rules(unittest.TestCase):
         objects = {"large": b"x" * 48 * MIB, "small": b"small"}  # socket buffers can hold 36 MiB
         for key, data in objects.items():
             s3.put_object(Bucket="bucket", Key=key, Body=data)
-        self.cli("append", "/d/bucket/log", stdin=b"synced\n")
+        self.cli("put", "-", "/d/bucket/log", stdin=b"synced\n")
         before_cut = upload("parts")
         self.client().append("/d/bucket/log", b"unsynced")
         self.cut_power(back=2)
-        for key, data in (objects | {"log": b"synced\n"}).items():
+        for key, data in objects.items():
             self.assertTrue(get(key).read() == data, key)
+        with self.assertRaises(ClientError) as refused:
+            get("log")
+        self.assertEqual(refused.exception.response["ResponseMetadata"]["HTTPStatusCode"], 503)
         self.machines[2].start()
         s3.complete_multipart_upload(**before_cut)
+
+        def log_is_back():
+            with contextlib.suppress(ClientError):
+                return get("log").read()
+
+        self.assertTrue(wait_for("the end of the log", log_is_back).startswith(b"synced\n"))
         self.assertEqual(get("parts").read(), b"part")
 
         download = get("large")
@@ -176,8 +185,7 @@ class Rules(unittest.TestCase):
         self.cli("backup", f"{self.work}/backup")
         with self.client().open("/d/bucket/edited", "r+b") as file:
             file.write(b"y")
-        self.cli("setpolicy", "/d/bucket", "--quota-bytes", "1GiB")
-        self.assertNotEqual(self.cluster.cli("truncate", "/d/bucket/kept", str(2048 * MIB), check=False).returncode, 0)
+        self.assertNotEqual(self.cluster.cli("truncate", "/d/bucket/kept", str(1 << 60), check=False).returncode, 0)
         self.restore()
         self.cli("chmod", "600", "/d/bucket/edited")
         self.cluster.master.kill()  # before it has searched the chunkservers
@@ -254,7 +262,7 @@ class Rules(unittest.TestCase):
 
         self.assertTrue(attempt_with_library())
         for number in range(1, 4200):
-            client.append("/d/results", b"other", writer=f"{number:032x}", sequence=1)
+            client.append("/d/results", b"other", writer=f"{number:032x}", sequence=1, since=time.time())
         client.sync_appends("/d/results")
         self.assertEqual([attempt_with_cli(), attempt_with_library()], [True, True])
         for machine in self.machines:
@@ -267,13 +275,19 @@ class Rules(unittest.TestCase):
     def test_synced_data_with_machines_off(self):
         limited = self.cluster.new_key("client", "limited", "--path", "/d")
         self.cli("put", "-", "/d/small", stdin=b"small")
-        self.cli("append", "/d/log", stdin=b"synced\n")
+        self.cli("put", "-", "/d/log", stdin=b"synced\n")
         self.client().append("/d/log", b"unsynced")
         self.mirror()
         self.cut_power(back=2)
-        self.assertEqual(self.cli("cat", "/d/log"), b"synced\n")
-        self.assertEqual(self.client().read("/d/log"), b"synced\n")
-        self.assertEqual(Path(self.mount.path, "log").read_bytes(), b"synced\n")
+        early = self.cluster.cli("cat", "/d/log", check=False)
+        self.assertEqual((early.returncode, early.stdout), (6, b"synced\n"))
+        self.assertEqual(self.cli("cat", "--incomplete", "/d/log"), b"synced\n")
+        with self.assertRaises(gfs.Error) as raised:
+            self.client().read("/d/log")
+        self.assertEqual(raised.exception.code, "unavailable")
+        self.assertEqual(Path(self.mount.path, "small").read_bytes(), b"small")
+        with self.assertRaises(subprocess.TimeoutExpired):
+            subprocess.run(["cat", f"{self.mount.path}/log"], stdout=subprocess.DEVNULL, timeout=2, check=False)
         wait_for("advice", lambda: b"forget" in self.cli("health", "detail", check=False))
         self.cli("get", "-f", "/d/log", f"{self.work}/mirror/log", check=False)
         with contextlib.suppress(subprocess.TimeoutExpired):
@@ -283,7 +297,8 @@ class Rules(unittest.TestCase):
         self.cut_power(back=1)
         for key in (self.cluster.key, limited):
             self.assertEqual(self.cli("--stale-ok", "ls", "/d", key=key), b"log\nsmall\n")
-            self.assertEqual(self.cli("--stale-ok", "cat", "/d/log", "/d/small", key=key), b"synced\nsmall")
+            self.assertEqual(self.cli("--stale-ok", "cat", "--incomplete", "/d/log", "/d/small", key=key),
+                             b"synced\nsmall")
         self.assertEqual(self.client(shadows=self.cluster.master.address).read("/d/small"), b"small")
         for command, key in ((["--stale-ok", "ls", "/"], limited), (["--stale-ok", "rm", "/d/log"], None),
                              (["cat", "/d/small"], None)):

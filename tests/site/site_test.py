@@ -17,7 +17,7 @@ import mounts  # noqa: E402
 from harness import BIN, SOURCE  # noqa: E402
 
 os.environ.update(PATH=f"{Path(BIN).resolve()}:{os.environ['PATH']}:/usr/sbin",
-                  GFS_LIBRARY=str(Path(BIN).resolve().parent / "lib/libgfs.so.0"),
+                  GFS_LIBRARY=str(Path(BIN).resolve().parent / "lib/libgfs.so.1"),
                   PYTHONPATH=":".join(str(Path(SOURCE, part).resolve()) for part in ("client_cli/python", "tests/e2e")))
 sys.path[1:1] = os.environ["PYTHONPATH"].split(":")
 import availability  # noqa: E402

@@ -138,4 +138,5 @@ def check(site: Site) -> list[str]:
 def check_with_machine_off(site: Site) -> list[str]:
     """The absent machine may have the unsynced end of a file, so a read may fail after the durable part. Such reads
     wait for their timeouts concurrently."""
-    return violations(site, lambda writer: judge(site.ledgers[writer], read_with_cli(site, writer)), len(WRITERS))
+    return violations(site, lambda writer: judge(site.ledgers[writer], read_with_cli(site, writer, synced_part=True)),
+                      len(WRITERS))

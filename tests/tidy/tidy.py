@@ -39,14 +39,14 @@ EVERYTHING = ("tests", "examples")  # may include all of it, and one another
 PARTS = {
     "master": "state < settings.h < log < cluster < files < health < migration < .",
     "master/state": "containers < namespace chunks < .|ops|keys|queues|mounts|consensus|deletion|expiry|packs|objects"
-    "|backup|versions|work|migration",
+    "|backup|versions|work|holes|migration",
     "master/log": "monitoring consensus/raft < journal < events < checkpoint < recovery < consensus < .",
     "master/cluster": "servers < keys versions < layout < overload repair < space packs masters < .",
     "master/files": "events versions < backup < expiry < objects queues < services < mounts shadow < .",
     "master/health": "work < report < alerts < web < .",
     "chunkserver": "format monitoring < journal < store < disks < heartbeat < replica < repair < primary < .",
-    "client_cli/client": "settings.h file.h appends.h < cluster < io < append < events < .|whole"
-    " < objects operations",
+    "client_cli/client": "settings.h file.h appends.h record_format.h < cluster < io < append < events"
+    " < .|whole < objects operations",
     "client_cli/mount": "kernel.h < requests.h < status.h connection.h < node_table.h session.h < files < leases < ."
     " < fuse",
     "client_cli/s3": "protocol < gateway.h data/buffers.h < call.h < data < forms handlers|multipart < page < ."

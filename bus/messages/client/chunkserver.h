@@ -159,13 +159,15 @@ struct InspectChunk {
     std::uint32_t records_digest = 0;      // of the append records
     Bytes payload;                         // with `records`: these records (chunkserver/format/append_records.h)
     bool mutating = false;  // this is the primary, and members may differ because mutations are on their way
+    std::vector<std::uint32_t> holes = {};  // with `holes`: the blocks that are holes, in order
     GFS_FIELDS(version, fence, serial, length, sealed, suspect, damaged, distrusted, checksums, bad, hashes,
-               records_digest, mutating);
+               records_digest, mutating, holes);
   };
   ChunkHandle handle;
   bool verify = false;   // read every byte
   bool records = false;  // with the append records
-  GFS_FIELDS(handle, verify, records);
+  bool holes = false;
+  GFS_FIELDS(handle, verify, records, holes);
 };
 
 // Reads at most 1 MiB. The server verifies every block of the range before it sends anything.

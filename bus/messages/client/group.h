@@ -11,7 +11,7 @@
 
 namespace gfs::bus {
 
-// A part of a file, in bytes; `to` is the end of its last record.
+// A part of a file, in addresses (bus/files/file_map.h); `to` is the end of its last record.
 struct RecordRange {
   std::uint64_t from = 0, to = 0;
   GFS_FIELDS(from, to);
@@ -114,7 +114,7 @@ struct TakeFiles {
     std::int64_t since_ms = 0;   // as in TakeRecords
     bool repeated = false;       // it may have had attempts that a restore has lost, and that `tries` does not count
     std::int64_t revision = -1;  // as in WriteState; -1: unknown
-    std::uint64_t size = 0;      // with `revision`; without gaps
+    std::uint64_t size = 0;      // with `revision`
     std::size_t unused_fields() const { return revision >= 0 ? 0 : repeated ? 2 : 3; }
     GFS_FIELDS(number, path, inode, version, tries, since_ms, repeated, revision, size);
   };
@@ -203,8 +203,10 @@ struct ListGroups {
     std::uint64_t settling = 0;  // files that are open, or not quiet yet
     // Matching files that are no jobs without GroupRules::settle_ms: they are open, or were appended to or truncated.
     std::uint64_t unclosed = 0, appended = 0;
+    std::uint64_t gaps = 0;  // before the address `frontier`
+    std::size_t unused_fields() const { return gaps == 0 ? 1 : 0; }
     GFS_FIELDS(inode, path, name, frontier, under_way, of_directory, match, backlog, oldest_ms, retries, consumers,
-               stalled_ms, expired, rules, dead, settling, unclosed, appended);
+               stalled_ms, expired, rules, dead, settling, unclosed, appended, gaps);
   };
   struct Reply {
     std::vector<Group> groups;

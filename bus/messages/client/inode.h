@@ -27,8 +27,30 @@ struct TruncateInode {
   std::uint64_t size = 0;
   bool nameless = false;  // the file may be in the trash, or have a path that is too long for a request
   LockHolder holder = {};
-  InodeId copy = {};  // 0, or a file that must still share the chunks from `size` on.
-  GFS_FIELDS(inode, size, nameless, holder, copy);
+  InodeId copy = {};     // 0, or a file that must still share the chunks from `size` on.
+  bool gapless = false;  // as in Truncate
+  std::size_t unused_fields() const { return gapless ? 0 : 1; }
+  GFS_FIELDS(inode, size, nameless, holder, copy, gapless);
+};
+
+// Asks for one page of a file's gaps, from which a FileMap translates between offsets and addresses
+// (bus/files/file_map.h).
+struct ListGaps {
+  static constexpr std::string_view kind = "master.list_gaps";
+  static constexpr Roles senders = kAnyClient;
+  static constexpr std::size_t kPageMax = 100'000;
+  Places places() const { return {.inodes = {inode}}; }
+  struct Reply {
+    std::vector<std::uint64_t> gaps;  // the end of each sealed chunk that is not full, in order
+    bool more = false;                // ask again from the chunk after the last gap
+    std::uint64_t before = 0;         // the total size of the gaps before `from`
+    std::uint64_t begin = 0;          // the address of the first byte that is kept
+    std::uint64_t expired_gaps = 0;   // the total size of the gaps before `begin`
+    GFS_FIELDS(gaps, more, before, begin, expired_gaps);
+  };
+  InodeId inode;
+  std::uint64_t from = 0;  // an address
+  GFS_FIELDS(inode, from);
 };
 
 // Copies a range of `source` to the same offset of `target` by sharing its chunks. The range begins at a chunk, and ends

@@ -3,6 +3,8 @@
 // Paths are absolute ("/a/b") and have at most 4096 bytes. A component has at most 255 bytes; ".", "..", empty ones and
 // NUL are refused.
 //
+// Sizes and positions in these messages are addresses (bus/files/file_map.h), unless a comment says otherwise.
+//
 // The master remembers its answer to each change by the RequestId in the envelope: a repeated message gets that answer.
 #pragma once
 
@@ -211,7 +213,10 @@ struct LocateForRead {
     // Changes with each truncation of the file. During one it is kTruncating, and a chunk may be shorter than `size` says.
     std::uint64_t truncation = 0;
     static constexpr std::uint64_t kTruncating = UINT64_MAX;
-    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation);
+    std::uint64_t gaps = 0, expired_gaps = 0;  // as in FileInfo
+    std::uint32_t next = 0;                    // the index of the first chunk after these, or `chunks` if there is none
+    std::size_t unused_fields() const { return gaps == 0 ? 2 : 0; }
+    GFS_FIELDS(size, chunks, layout, begin, loss_stamp, truncation, next, gaps, expired_gaps);
   };
   InodeId inode;
   std::uint32_t first = 0;
@@ -237,15 +242,20 @@ struct LocateForWrite {
   // Without this, the file loses its description (object.h) before the reply. It is set for a sync, and for a write to an
   // unfinished file, because a delayed request may arrive after the file is complete.
   bool keeps_description = false;
-  GFS_FIELDS(inode, index, failed, unreachable, holder, keeps_description);
+  bool frees = false;  // for a punch, which a full quota does not refuse
+  GFS_FIELDS(inode, index, failed, unreachable, holder, keeps_description, frees);
 };
 
 // Asks for the chunk to append to, with an active version: the file's last one, or a new one if that is sealed. All
 // chunks before it are sealed, and their append records are imported before it takes any append.
 //
-// A client that copies a log with its offsets uses `first` to reach a later chunk. A file without chunks then begins at
+// A client that copies a log with its addresses uses `first` to reach a later chunk. A file without chunks then begins at
 // that chunk, as if the earlier ones had expired. Any other file advances by one chunk per request, until its last
 // chunk is `first`: the master seals the last chunk, even if it is empty.
+//
+// The first request with an `append_kind` fixes the file's kind. If a file without a kind has content, as a copy does,
+// the master first has the client examine its first bytes.
+//   invalid_argument: the file takes the other kind
 struct LocateForAppend {
   static constexpr std::string_view kind = "master.locate_for_append";
   static constexpr Roles senders = kWriters;
@@ -253,15 +263,23 @@ struct LocateForAppend {
   Places places() const { return {.inodes = {inode}}; }
   struct Reply {
     ChunkLayout layout;
-    std::int64_t now_ms = 0;  // the master's time; never goes back
-    GFS_FIELDS(layout, now_ms);
+    std::int64_t now_ms = 0;    // the master's time; never goes back
+    std::int64_t examine = -1;  // a chunk index instead of a layout: ask again, and say what that chunk begins with
+    std::size_t unused_fields() const { return examine < 0 ? 1 : 0; }
+    GFS_FIELDS(layout, now_ms, examine);
   };
+  // `nothing`: the chunk is empty or lost, or begins with zeros.
+  enum class FirstBytes : std::uint8_t { unexamined = 0, nothing = 1, record = 2, other = 3 };
   InodeId inode;
   Version failed;  // as in LocateForWrite, for the chunk that was the last one
   ServerId unreachable;
   std::uint32_t first = 0;  // the lowest chunk index that the client wants
   LockHolder holder = {};
-  GFS_FIELDS(inode, failed, unreachable, first, holder);
+  AppendKind append_kind = AppendKind::unknown;  // unknown, for copies of logs, is never refused and fixes nothing
+  FirstBytes first_bytes = FirstBytes::unexamined;
+  std::uint64_t gaps = 0;  // before chunk `first` in the original. A file that begins there gets the same offsets
+  std::size_t unused_fields() const { return gaps != 0 ? 0 : append_kind == AppendKind::unknown ? 3 : 1; }
+  GFS_FIELDS(inode, failed, unreachable, first, holder, append_kind, first_bytes, gaps);
 };
 
 // Sets the size of a file. A file that grows reads as zeros there, and gets no chunk. Ordered with the writes.
@@ -273,7 +291,9 @@ struct Truncate {
   using Reply = FileInfo;
   std::string path;
   std::uint64_t size = 0;
-  GFS_FIELDS(path, size);
+  bool gapless = false;  // `size` is an offset
+  std::size_t unused_fields() const { return gapless ? 0 : 1; }
+  GFS_FIELDS(path, size, gapless);
 };
 
 // Ends a client session: the sender will repeat none of its requests, and the master drops their records.
@@ -504,3 +524,5 @@ struct FindChunk {
 };
 
 }  // namespace gfs::bus
+
+MSGPACK_ADD_ENUM(gfs::bus::LocateForAppend::FirstBytes)

@@ -38,9 +38,15 @@ struct InodeRecord {
   bool watched = false;       // as in FileInfo
   // As in WriteState, if a mount with a SubtreeLease may open the file for reading without a request. Otherwise -1.
   std::int64_t revision = -1;
-  std::size_t unused_fields() const { return revision >= 0 ? 0 : watched ? 1 : takes_claims ? 2 : 3; }
+  AppendKind append_kind = AppendKind::unknown;
+  std::uint64_t begin = 0;  // the offset of the first byte that retention has kept
+  std::size_t unused_fields() const {
+    if (begin > 0) return 0;
+    if (append_kind != AppendKind::unknown) return 1;
+    return revision >= 0 ? 2 : watched ? 3 : takes_claims ? 4 : 5;
+  }
   GFS_FIELDS(inode, parent, type, special, attributes, ctime_ns, atime_ns, size, links, device, replicas, chunks, pack,
-             offset, appends, xattrs, read_only, holes, room, takes_claims, watched, revision);
+             offset, appends, xattrs, read_only, holes, room, takes_claims, watched, revision, append_kind, begin);
 };
 
 // The leader's promise that no client except the mount has changed these directories, or anything below them, after the
@@ -117,19 +123,21 @@ struct MountLook {
     std::string path;                       // kPath; empty: it has none
     std::string target;                     // kTarget: of a symbolic link
     std::vector<ExtendedAttribute> xattrs;  // kXattrs, by name
-    // kGaps. These offsets count the gaps, as all offsets outside a mount do.
+    // kGaps, as in ListGaps. With `more_gaps`, that request has the rest of them.
     std::vector<std::uint64_t> gaps;  // the end of each sealed chunk that is not full, in order
-    std::uint64_t begin = 0;          // the first byte that is kept
+    std::uint64_t begin = 0;          // the address of the first byte that is kept
     std::uint64_t expired_gaps = 0;   // the total size of the gaps before `begin`
     std::vector<ChunkLayout> layout;  // kLayout: the first chunks, never older than `record`; may be empty
     Space space;                      // kSpace: for new files in this directory
     std::int64_t wall_ms = 0;         // the master's wall clock
-    bool writable = false;            // the key allows a session
+    bool writable = false;            // the key allows changes
     WriteState writes = {};           // kWriteState
     bool takes_punches = false;       // always set with kGaps, for other clients: WriteChunk::punch is accepted
     SubtreeLease lease = {};
+    bool more_gaps = false;
+    std::size_t unused_fields() const { return more_gaps ? 0 : 1; }
     GFS_FIELDS(stamp, record, moved, path, target, xattrs, gaps, begin, expired_gaps, layout, space, wall_ms, writable,
-               writes, takes_punches, lease);
+               writes, takes_punches, lease, more_gaps);
   };
   InodeId inode;
   std::string name;
@@ -170,12 +178,16 @@ struct MountList {
   GFS_FIELDS(directory, after, limit, names, lease);
 };
 
-// Begins a session. A repeat does nothing. Only the same key can use the session.
+// Begins a session. A repeat does nothing. Only the same key can use the session. The session of a reader's key can only
+// take shared locks, and gets no tokens.
 //   too_large: there are too many sessions
 struct MountOpen {
   static constexpr std::string_view kind = "mount.open";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   static constexpr std::uint64_t kLeaseMs = 10'000;
+  // When a lock of a reader's key has kept a writer out for this long, its session's requests fail with `unavailable`
+  // until its lease has expired and it has been fenced.
+  static constexpr std::uint64_t kReaderPatienceMs = 20'000;
   static constexpr std::size_t kTextMax = 4096;
   Places places() const { return Places::none(); }
   using Reply = Done;
@@ -187,7 +199,7 @@ struct MountOpen {
 // Ends a session and releases its locks. not_found.
 struct MountClose {
   static constexpr std::string_view kind = "mount.close";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   Places places() const { return Places::none(); }
   using Reply = Done;
   std::uint64_t mount = 0;
@@ -220,7 +232,7 @@ struct MountStep {
     // entry, to; flags kNoReplace or kExchange. Also inode and kTemporary, for the file that it replaces.
     rename = 4,
     // inode, attributes, atime_ns. With kWritten the file has been written to from `offset` on, and grows to `size` if
-    // it is smaller. Both count the gaps. An offset of SetSize::kNowhere only extends the file, within its quotas.
+    // it is smaller. Both are addresses. An offset of SetSize::kNowhere only extends the file.
     set = 5,
     // Replaces the content of `inode` by `size` bytes at `offset` of `pack`; also attributes and atime_ns.
     //   conflict: the file's pack, offset and size are no longer base_pack, base_offset and base_size
@@ -285,7 +297,7 @@ struct MountStep {
 //   stale_version: `inode` or a directory no longer exists · read_only: it is in a snapshot
 struct MountApply {
   static constexpr std::string_view kind = "mount.apply";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   static constexpr std::size_t kStepsMax = 512;
   static constexpr std::size_t kBytesMax = 512 << 10;  // encoded
   Places places() const { return Places::none(); }
@@ -327,7 +339,7 @@ struct MountCounters {
 //   not_found: there is no such session
 struct MountWait {
   static constexpr std::string_view kind = "mount.wait";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   Places places() const { return Places::none(); }
   struct Reply {
     std::uint64_t term = 0;
@@ -347,7 +359,7 @@ struct MountWait {
 // lease has expired. It grants nothing; a step does that.
 struct MountAwaitLock {
   static constexpr std::string_view kind = "mount.await_lock";
-  static constexpr Roles senders = kWriters;
+  static constexpr Roles senders = kAnyClient;
   Places places() const { return Places::none(); }
   struct Reply {
     bool free = false;

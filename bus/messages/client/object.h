@@ -86,7 +86,8 @@ struct RemoveFile {
 };
 
 // Lists the objects below `top` in the order of their keys. The key of a directory ends with a slash. Symbolic links,
-// special files, names that begin with ".gfs-" and keys over kKeyMax are left out. A page may be short or even empty.
+// special files and names that begin with ".gfs-" are left out. A directory whose key exceeds kKeyMax is listed instead
+// of its contents. A page may be short or even empty.
 // In a shallow list of its parent, a key that is limited to a directory finds only that directory.
 struct ListObjects {
   static constexpr std::string_view kind = "master.list_objects";
@@ -97,11 +98,13 @@ struct ListObjects {
   struct Entry {
     std::string key;
     FileVersion version;
-    std::uint64_t size = 0;  // without gaps
+    std::uint64_t size = 0;  // an offset; client::Objects subtracts `begin`
     std::int64_t mtime_ms = 0;
     std::string description;
     std::uint64_t epoch = 0;  // of the master's log
-    GFS_FIELDS(key, version, size, mtime_ms, description, epoch);
+    std::uint64_t begin = 0;  // the first byte that retention has kept
+    std::size_t unused_fields() const { return begin == 0 ? 1 : 0; }
+    GFS_FIELDS(key, version, size, mtime_ms, description, epoch, begin);
   };
   struct Reply {
     std::vector<Entry> entries;

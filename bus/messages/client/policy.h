@@ -92,14 +92,16 @@ struct GetPolicy {
     std::int64_t keep_ms = 0;
     std::uint64_t keep_bytes = 0;
     std::string keep_from;
-    std::uint64_t begin = 0;  // of a file: the first byte that is kept
+    std::uint64_t begin = 0;  // of a file: the address of the first byte that is kept
     // The same for expiry, as in SetExpiry.
     std::int64_t expire_ms = 0;
     std::uint64_t expire_bytes = 0;
     std::string expire_from = {};
     std::int64_t expect_ms = 0, silent_ms = 0;  // as in SetExpected, and the time since the last logged write
+    std::uint64_t expired_gaps = 0;             // before `begin`
+    std::size_t unused_fields() const { return expired_gaps == 0 ? 1 : 0; }
     GFS_FIELDS(type, own, effective, files, directories, bytes, keep_ms, keep_bytes, keep_from, begin, expire_ms,
-               expire_bytes, expire_from, expect_ms, silent_ms);
+               expire_bytes, expire_from, expect_ms, silent_ms, expired_gaps);
   };
   std::string path;
   GFS_FIELDS(path);

@@ -1,4 +1,5 @@
 // Chunkserver -> master: reports modified chunks, in case a writer dies before it reports its file itself (SetSize).
+// Master -> chunkserver: asks how much such chunks store.
 #pragma once
 
 #include "bus/messages/types.h"
@@ -27,6 +28,24 @@ struct ReportWritten {
   std::vector<Written> chunks;  // at most 1024
   std::int64_t now_ms = 0;      // on the clock of `overwritten_ms`
   GFS_FIELDS(server, session, chunks, now_ms);
+};
+
+// Asks how many bytes these replicas store: their lengths without their holes. It reads no data.
+struct MeasureChunks {
+  static constexpr std::string_view kind = "server.measure_chunks";
+  static constexpr Roles senders = kMaster;
+  static constexpr std::size_t kChunksMax = 64;
+  struct Replica {
+    Version version;  // 0: the server has no replica, or one that is in doubt or damaged
+    std::uint64_t length = 0, stored = 0;
+    GFS_FIELDS(version, length, stored);
+  };
+  struct Reply {
+    std::vector<Replica> replicas;  // in the order of `handles`
+    GFS_FIELDS(replicas);
+  };
+  std::vector<ChunkHandle> handles;
+  GFS_FIELDS(handles);
 };
 
 }  // namespace gfs::bus

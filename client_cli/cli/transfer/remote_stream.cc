@@ -1,55 +1,36 @@
 #include "client_cli/cli/transfer/remote_stream.h"
 
-#include "client_cli/client/io/open_file.h"
-
 namespace gfs::cli {
 
 Task<> RemoteReader::open_file(RemoteReader& reader, Filesystem& filesystem, std::string path,
                                std::optional<std::uint64_t> from) {
-  Filesystem::Open how = Filesystem::Open::read;
-  reader.file_ = co_await filesystem.open(std::move(path), how);
-  reader.size_ = reader.file_->size();
-  reader.start_ = from.value_or(reader.file_->info().begin);
-  reader.file_->seek(reader.start_);
-  if (reader.warns_) co_await reader.version_.emplace(filesystem, *reader.file_).begin();
+  reader.source_ = co_await client::CheckedFile::open(filesystem, std::move(path), reader.accept_);
+  client::File& file = *reader.source_->file();
+  reader.size_ = file.size();
+  reader.start_ = from.value_or(file.info().begin);
+  file.seek(reader.start_);
 }
 
 Task<Bytes> RemoteReader::next_piece(RemoteReader& reader) {
-  Bytes piece = co_await reader.file_->next();
-  if (piece.empty() && reader.version_) reader.warning_ = co_await reader.version_->warning();
+  Bytes piece = co_await reader.source_->next();
+  if (piece.empty()) reader.warning_ = reader.source_->warning();
   co_return piece;
 }
 
-Task<> RemoteReader::drop(RemoteReader& reader) {
-  reader.version_.reset();
-  reader.file_.reset();
-  co_return;
-}
-
-RemoteReader::~RemoteReader() {
-  if (file_) (void)session_.run_to_end<void>([this](Filesystem&) { return drop(*this); });
-}
-
 Result<> RemoteReader::open(const std::string& path, std::optional<std::uint64_t> from) {
-  Result<> opened = session_.run<void>(
+  return session_.run<void>(
       [this, path, from](Filesystem& filesystem) { return open_file(*this, filesystem, path, from); });
-  if (!opened || !file_->in_doubt()) return opened;
-  if (client::has_lost_end(*file_)) {
-    session_.warn("the end of " + path + " is lost: no server has all of its last chunk");
-  } else {
-    session_.warn(path + " is shown as of its last sync; a server that is down may have more of it");
-  }
-  return opened;
 }
 
 Result<Bytes> RemoteReader::next() {
   Result<Bytes> piece = session_.run<Bytes>([this](Filesystem&) { return next_piece(*this); });
-  if (!warning_.empty()) session_.warn(file_->info().path + " " + warning_);
+  if (!warning_.empty()) session_.warn(source_->file()->info().path + " " + warning_);
   return piece;
 }
 
-Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from, bool warns) {
-  RemoteReader reader(session, warns);
+Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from,
+                         client::Accept accept) {
+  RemoteReader reader(session, accept);
   Result<> opened = reader.open(path, from);
   if (!opened) return opened;
   while (true) {

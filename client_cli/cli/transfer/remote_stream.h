@@ -10,17 +10,16 @@
 #include <string>
 
 #include "client_cli/cli/session/session.h"
+#include "client_cli/client/whole/checked_file.h"
 #include "client_cli/client/whole/upload.h"
-#include "client_cli/client/whole/version_watch.h"
 #include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
 
 class RemoteReader {
  public:
-  // `warns`: at the end, if the bytes may not be of one version. If the file has changed meanwhile, next() fails there.
-  explicit RemoteReader(Session& session, bool warns = false) : session_(session), warns_(warns) {}
-  ~RemoteReader();
+  // The last next() fails unless the bytes are one version of the file, or warns if `accept` allows anything else.
+  RemoteReader(Session& session, client::Accept accept) : session_(session), accept_(accept) {}
 
   // `from`: the offset at which next() starts. Without it, that is the first byte that retention has kept.
   Result<> open(const std::string& path, std::optional<std::uint64_t> from);
@@ -31,19 +30,17 @@ class RemoteReader {
   static Task<> open_file(RemoteReader& reader, Filesystem& filesystem, std::string path,
                           std::optional<std::uint64_t> from);
   static Task<Bytes> next_piece(RemoteReader& reader);
-  static Task<> drop(RemoteReader& reader);
 
   Session& session_;
-  const bool warns_;
+  const client::Accept accept_;
   std::string warning_;
   std::uint64_t start_ = 0, size_ = 0;
-  std::shared_ptr<client::File> file_;           // the client's thread only
-  std::optional<client::VersionWatch> version_;  // the same
+  std::shared_ptr<client::CheckedFile> source_;
 };
 
 // Writes a file to standard output. The other arguments are those of RemoteReader.
 Result<> write_to_output(Session& session, const std::string& path, std::optional<std::uint64_t> from,
-                         bool warns = false);
+                         client::Accept accept);
 
 class RemoteWriter {
  public:

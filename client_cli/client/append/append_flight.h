@@ -33,8 +33,9 @@ struct FileAppender::Flight {
   Instant sent;                          // when the bytes were sent, or when their series of pushes began
   PushSeries pushes;
   std::optional<Pace::Leg> leg;
-  std::optional<std::uint64_t> offset;  // in the file, of a conditional append
-  WaitList<> landed;                    // the batch has an outcome
+  std::optional<std::uint64_t> offset;          // in the file, of a conditional append
+  std::map<std::uint32_t, std::uint64_t> gaps;  // before the chunks of failed tries, by index
+  WaitList<> landed;                            // the batch has an outcome
 
   ChunkAt chunk(const FileInfo& info) const { return {info.inode, at->layout.index, info.path}; }
 };

@@ -4,8 +4,10 @@
 
 #include "base/after_effects.h"
 #include "base/encoding/crc32c.h"
+#include "base/mutant.h"
 #include "client_cli/client/append/append_flight.h"
 #include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/io/file_map.h"
 
 namespace gfs::client {
 
@@ -24,6 +26,7 @@ FileAppender::FileAppender(Context& context, ChunkWriter& writer, FileInfo info,
       info_(std::move(info)),
       client_(options.client.nil() ? ClientId::random(context.random) : options.client),
       kept_(!options.client.nil()),
+      kind_(options.kind),
       in_flight_max_(std::clamp<std::size_t>(options.in_flight, 1, 64)),
       unsynced_(unsynced ? std::move(unsynced) : std::make_shared<UnsyncedWrites>(context, writer, info_, false)),
       repeats_to_(options.repeats_to),
@@ -53,10 +56,10 @@ Task<Appended> FileAppender::append_as(std::uint64_t sequence, Bytes record) {
   co_return co_await std::move(done);
 }
 
-Result<Future<Appended>> FileAppender::append_at(std::uint64_t offset, Bytes record) {
+Result<Future<Appended>> FileAppender::append_at(std::uint64_t address, Bytes record) {
   if (Result<> valid = check(record); !valid) return fail(std::move(valid));
   Result<Future<Appended>> done = enqueue(next_sequence_++, std::move(record), true);
-  if (done) offsets_.push_back(offset);
+  if (done) offsets_.push_back(address);
   return done;
 }
 
@@ -149,7 +152,23 @@ Task<> FileAppender::fly(std::shared_ptr<Flight> flight) {
     Result<> stored = co_await check_still_stored(flight, landed->reply).outcome();
     if (!stored) landed = fail(std::move(stored));
   }
+  if (landed && landed->reply.index != landed->index && landed->gaps > 0) {
+    landed = co_await in_earlier_chunk(flight, *landed).outcome();
+    if (!landed) landed = fail(after_effects(std::move(landed).error(), "the record was appended"));
+  }
   land(*flight, std::move(landed));
+}
+
+Task<FileAppender::Landed> FileAppender::in_earlier_chunk(std::shared_ptr<Flight> flight, Landed landed) {
+  if (const auto known = flight->gaps.find(landed.reply.index); known != flight->gaps.end()) {
+    landed.gaps = known->second;
+    co_return landed;
+  }
+  const FileMap map = co_await load_map(&context_, info_.inode, info_.path);
+  const std::uint64_t chunk = landed.reply.index * context_.master.chunk_size();
+  landed.gaps = map.gaps_before(chunk);
+  landed.expired = chunk < map.begin();
+  co_return landed;
 }
 
 Task<> FileAppender::check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply) {
@@ -185,8 +204,13 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
     landed_at_ = context_.executor.now();
     const std::uint32_t index = result->reply.index;
     if (flight.attempts.tries() == 0) usual_ += (context_.executor.now() - flight.started - usual_) / 8;
-    Appended appended{index == result->index ? result->handle : ChunkHandle{},
-                      index * context_.master.chunk_size() + result->reply.offset, 0, flight.id, result->reply.repeat};
+    const std::uint64_t address = index * context_.master.chunk_size() + result->reply.offset;
+    Appended appended{.handle = index == result->index ? result->handle : ChunkHandle{},
+                      .offset = MUTANT("append_returns_address") ? address : address - result->gaps,
+                      .request = flight.id,
+                      .repeat = result->reply.repeat,
+                      .address = address,
+                      .expired = result->expired};
     const std::uint32_t other_size = result->reply.other_size;
     if (index == result->index && other_size == 0) {
       Acknowledged by = Acknowledged::by(flight.at->layout);
@@ -201,6 +225,7 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
       appended.length = other_size != 0 ? other_size : batch.sizes[i];
       batch.promises[i].set(appended);
       appended.offset += batch.sizes[i];
+      appended.address += batch.sizes[i];
       ++appended.request.sequence;
     }
   } else {

@@ -24,6 +24,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -54,9 +55,9 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
   Task<Appended> append(Bytes record);
   Task<Appended> append_as(std::uint64_t sequence, Bytes record);
-  // Appends the record only if it gets this offset in the file; else conflict. Every record of this appender must be
+  // Appends the record only if it gets this address in the file; else conflict. Every record of this appender must be
   // appended in this way.
-  Result<Future<Appended>> append_at(std::uint64_t offset, Bytes record);
+  Result<Future<Appended>> append_at(std::uint64_t address, Bytes record);
   Task<std::int64_t> now_ms();
   // Changes AppendOptions::repeats_to and asked_ms for the records that have not been sent yet.
   void expect_repeats(std::uint64_t to, std::int64_t asked_ms) {
@@ -70,6 +71,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   void expect_sync_after(std::uint64_t sequence) { sync_after_ = sequence; }
   Task<> sync();
   UnsyncedWrites& unsynced() const { return *unsynced_; }
+  AppendKind kind() const { return kind_; }
 
  private:
   // The chunk that appends go to, by the master's answer.
@@ -83,6 +85,8 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
     bus::AppendChunk::Reply reply;
     ChunkHandle handle;  // of the chunk asked
     std::uint32_t index = 0;
+    std::uint64_t gaps = 0;  // before the chunk that has the batch
+    bool expired = false;    // as in Appended
   };
 
   Result<> check(const Bytes& record) const;
@@ -94,6 +98,8 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
   Task<> fly(std::shared_ptr<Flight> flight);
   Task<Landed> tries(std::shared_ptr<Flight> flight);
+  // Corrects the gaps of a repeat that is in an earlier chunk than the one that has replied.
+  Task<Landed> in_earlier_chunk(std::shared_ptr<Flight> flight, Landed landed);
   // Fails with record_expired if the batch is no longer where an earlier run has appended it.
   Task<> check_still_stored(std::shared_ptr<Flight> flight, bus::AppendChunk::Reply reply);
   // One try at the primary. Ends early if the chunk gets a newer version meanwhile.
@@ -105,6 +111,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   Task<> locate_again(std::shared_ptr<Flight> flight);
   Task<> locate_next(std::shared_ptr<Flight> flight);
   Task<std::shared_ptr<const Target>> locate_last(ChunkVersion failed, ServerId unreachable, Instant deadline);
+  Task<bus::LocateForAppend::FirstBytes> examine(std::uint32_t index, Instant deadline);
   Task<> push_parts(std::shared_ptr<Flight> flight);
   Task<> recover(std::shared_ptr<Flight> flight, Error error, ServerId server);
   void land(Flight& flight, Result<Landed> result);
@@ -121,6 +128,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   const FileInfo info_;
   const ClientId client_;
   const bool kept_;  // the id is the caller's
+  const AppendKind kind_;
   const std::size_t in_flight_max_;
   const std::shared_ptr<UnsyncedWrites> unsynced_;
 
@@ -150,10 +158,15 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
 
 class OpenAppender final : public Appender {
  public:
-  OpenAppender(std::shared_ptr<FileAppender> file, FileInfo info, std::shared_ptr<WriteClaim> claim = {})
-      : file_(std::move(file)), info_(std::move(info)), claim_(std::move(claim)) {}
+  // Returns the FileAppender for a kind. Appenders of different kinds never share one.
+  using Find = std::function<std::shared_ptr<FileAppender>(const FileInfo&, AppendKind)>;
+  OpenAppender(Find find, AppendKind kind, FileInfo info, std::shared_ptr<WriteClaim> claim)
+      : find_(std::move(find)), file_(find_(info, kind)), info_(std::move(info)), claim_(std::move(claim)) {}
 
   const FileInfo& info() const override { return info_; }
+  void set_kind(AppendKind kind) override {
+    if (kind != file_->kind()) file_ = find_(info_, kind);
+  }
   Task<Appended> append(Bytes record) override;
   Task<Appended> append_as(std::uint64_t sequence, Bytes record) override;
   Task<std::int64_t> now_ms() override { return file_->now_ms(); }
@@ -164,7 +177,8 @@ class OpenAppender final : public Appender {
  private:
   Result<> usable() const;
 
-  const std::shared_ptr<FileAppender> file_;
+  const Find find_;
+  std::shared_ptr<FileAppender> file_;
   const FileInfo info_;
   const std::uint64_t losses_ = file_->unsynced().losses();
   std::shared_ptr<WriteClaim> claim_;  // of a watched file

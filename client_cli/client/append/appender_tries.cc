@@ -5,7 +5,9 @@
 #include "base/runtime/scoped_timer.h"
 #include "client_cli/client/append/append_flight.h"
 #include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/io/push.h"
+#include "client_cli/client/record_format.h"
 
 namespace gfs::client {
 
@@ -75,8 +77,9 @@ Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
       const Instant now = context_.executor.now();
       const Duration round_trip = context_.endpoint.bus().distance(primary->control);
       flight->leg->arrived({now - flight->sent, round_trip, reply->load, batch.sizes.size() == 1}, now);
-      co_return Landed{*reply, flight->at->layout.handle, flight->at->layout.index};
+      co_return Landed{*reply, flight->at->layout.handle, flight->at->layout.index, flight->at->layout.gaps};
     }
+    flight->gaps[flight->at->layout.index] = flight->at->layout.gaps;
     const Code code = reply.error().code;
     flight->batch.deadline = context_.extended(batch.deadline, asked, bus::AppendChunk::kind);
     const bool late = code == Code::missing_data &&
@@ -204,14 +207,17 @@ Task<> FileAppender::locate_next(std::shared_ptr<Flight> flight) {
 
 Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(ChunkVersion failed, ServerId unreachable,
                                                                             Instant deadline) {
+  auto first_bytes = bus::LocateForAppend::FirstBytes::unexamined;
   while (true) {
     bool fresh = target_ && context_.executor.now() - target_->since < context_.layouts.age_of(target_->layout);
     if (fresh && version_of(target_->layout) > failed) co_return target_;
     const std::string what = "locating the end of " + info_.path + " for appending";
     bus::LocateForAppend ask{info_.inode, failed.version, unreachable, 0, context_.lock_holder(info_.inode)};
+    ask.append_kind = kind_;
+    ask.first_bytes = first_bytes;
     const std::shared_ptr<const Target> known = target_;
     Task<bus::LocateForAppend::Reply> asking = context_.master.change_aside(std::move(ask), what, deadline);
-    auto flight = context_.locating_to_append.join({info_.inode, failed}, std::move(asking));
+    auto flight = context_.locating_to_append.join({info_.inode, failed, kind_, first_bytes}, std::move(asking));
     std::string waiting = what;
     Result<bus::LocateForAppend::Reply> reply =
         co_await context_
@@ -220,6 +226,10 @@ Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(Chun
     if (!reply) {
       if (context_.may_fly_again(flight.own, reply.error().code, deadline)) continue;
       co_await fail(std::move(reply));
+    }
+    if (reply->examine >= 0 && first_bytes == bus::LocateForAppend::FirstBytes::unexamined) {
+      first_bytes = co_await examine(static_cast<std::uint32_t>(reply->examine), deadline);
+      continue;
     }
     const bus::ChunkLayout& layout = reply->layout;
     if (layout.handle.value == 0 || layout.version.value == 0) {
@@ -235,6 +245,18 @@ Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(Chun
     }
     co_return target_;
   }
+}
+
+// A chunk that is lost or has expired meanwhile must not stop the appends to the end of the file.
+Task<bus::LocateForAppend::FirstBytes> FileAppender::examine(std::uint32_t index, Instant deadline) {
+  using enum bus::LocateForAppend::FirstBytes;
+  const ChunkAt at{info_.inode, index, info_.path};
+  writer_.reader().forget(at);
+  Result<ReadResult> read = co_await writer_.reader().read_committed(at, 0, kRecordHeader, deadline).outcome();
+  if (!read && is_temporary(read.error().code)) co_await fail(std::move(read));
+  const std::string_view bytes = read ? read->bytes.view() : std::string_view();
+  if (bytes.find_first_not_of('\0') == std::string_view::npos) co_return nothing;
+  co_return bytes.size() == kRecordHeader&& record_at(bytes).what != RecordFound::What::nothing ? record : other;
 }
 
 Task<> FileAppender::push_parts(std::shared_ptr<Flight> flight) {

@@ -31,6 +31,7 @@ struct ChunkAt {
   InodeId inode;
   std::uint32_t index = 0;
   std::string path;
+  std::optional<std::uint64_t> gaps = {};  // a write fails with conflict unless the chunk's layout has these
 
   std::string text() const { return fmt::format("chunk {} of {}", index, path); }
 };
@@ -108,7 +109,9 @@ struct Context {
   SingleFlight<std::tuple<InodeId, std::uint32_t, ChunkVersion>, bus::ChunkLayout> locating_to_write;
   // The question number is part of the key: a read after an open() never joins a question asked before it.
   SingleFlight<std::tuple<InodeId, std::uint32_t, LayoutCache::Question>, bus::ChunkLayout> locating_to_read;
-  SingleFlight<std::pair<InodeId, ChunkVersion>, bus::LocateForAppend::Reply> locating_to_append;
+  SingleFlight<std::tuple<InodeId, ChunkVersion, bus::AppendKind, bus::LocateForAppend::FirstBytes>,
+               bus::LocateForAppend::Reply>
+      locating_to_append;
 };
 
 }  // namespace gfs::client

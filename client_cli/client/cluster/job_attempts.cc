@@ -14,8 +14,10 @@ constexpr std::size_t kRepeatedJobsMax = 16384;
 JobAttempts::JobAttempts() {
   const char* job = std::getenv("GFS_JOB");
   const char* since = std::getenv("GFS_JOB_SINCE");
-  if (job == nullptr || since == nullptr) return;
-  if (const std::optional<ClientId> id = ClientId::parse(job)) note(*id, std::strtoll(since, nullptr, 10));
+  const std::optional<ClientId> id = ClientId::parse(job == nullptr ? "" : job);
+  if (!id) return;
+  begin(*id);
+  if (since != nullptr) note(*id, std::strtoll(since, nullptr, 10));
 }
 
 void JobAttempts::note(ClientId job, std::int64_t since_ms) {

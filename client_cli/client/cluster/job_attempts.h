@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "base/id.h"
 
@@ -20,9 +21,15 @@ class JobAttempts {
   void note(ClientId job, std::int64_t since_ms);
   std::optional<std::int64_t> since_ms(ClientId job) const;
 
+  // An application works on a job from begin() to end(), and an append under its id needs no time from the caller then.
+  void begin(ClientId job) { open_.insert(job); }
+  void end(ClientId job) { (void)open_.extract(job); }
+  bool can_date(ClientId job) const { return open_.contains(job) || since_.contains(job); }
+
  private:
   std::map<ClientId, std::int64_t> since_;
   std::deque<ClientId> order_;
+  std::multiset<ClientId> open_;
 };
 
 }  // namespace gfs::client

@@ -60,7 +60,8 @@ struct LossEvidence {
 }  // namespace
 
 Bytes zeros(std::uint64_t size) {
-  static const Bytes kZeros = Bytes::of(std::string(kFragmentMax, '\0'));
+  // Never destroyed, because clients keep running while the process exits.
+  static const Bytes& kZeros = *new Bytes(Bytes::of(std::string(kFragmentMax, '\0')));
   return size <= kFragmentMax ? kZeros.slice(0, size) : Bytes::of(std::string(size, '\0'));
 }
 
@@ -70,11 +71,6 @@ Bytes extended(Bytes bytes, std::uint64_t size) {
   std::string longer(bytes.view());
   longer.resize(size, '\0');
   return Bytes::of(std::move(longer));
-}
-
-Task<Bytes> ChunkReader::read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
-  ReadResult got = co_await read_filled(std::move(at), offset, size, deadline);
-  co_return got.kind == ReadResult::Kind::gap ? extended(std::move(got.bytes), size) : std::move(got.bytes);
 }
 
 Task<ReadResult> ChunkReader::try_read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
@@ -90,7 +86,9 @@ Task<ReadResult> ChunkReader::try_read(ChunkAt at, std::uint64_t offset, std::ui
     Result<ReadResult> block = co_await read_whole(at, from, piece, deadline).outcome();
     // A timeout in the last moments says less than the first error.
     if (!block && block.error().code == Code::deadline) co_return co_await std::move(whole);
+    const std::uint64_t gaps = out.gaps;
     out = co_await std::move(block);
+    if (out.bytes.empty()) out.gaps = gaps;
     bytes += out.bytes.view();
     if (out.bytes.size() < piece) break;
   }
@@ -320,7 +318,8 @@ Task<ReadResult> ChunkReader::read_from(bus::Member member, ChunkAt at, bus::Chu
       .version = std::max(layout.version, reply->version),
       .in_doubt = reply->in_doubt,
       .completion = Pace::Completion{took, context_.endpoint.bus().distance(member.control), {reply->disk_us}},
-      .unsettled = layout.packed ? 0 : reply->unsettled};
+      .unsettled = layout.packed ? 0 : reply->unsettled,
+      .gaps = layout.gaps};
 }
 
 Task<Bytes> ChunkReader::read_pack(ChunkAt file, ChunkHandle pack, std::uint64_t offset, std::uint64_t size) {
@@ -447,7 +446,9 @@ Task<bus::LocateForRead::Reply> ChunkReader::ask_page(InodeId inode, std::uint32
       co_await context_.master.ask(std::move(ask), "locating chunks of " + path, deadline, from);
   Instant now = context_.executor.now();
   std::set<std::uint32_t> holes;
-  for (std::uint32_t i = first; i < reply.chunks && i - first < count; ++i) holes.insert(i);
+  // An expired chunk is not a hole.
+  const auto kept = static_cast<std::uint32_t>(reply.begin / context_.master.chunk_size());
+  for (std::uint32_t i = std::max(first, kept); i < reply.chunks && i - first < count; ++i) holes.insert(i);
   for (const bus::ChunkLayout& layout : reply.layout) {
     if (layout.index < first || layout.index - first >= count) continue;
     context_.layouts.put(inode, layout, LayoutCache::Use::read, question, now);
@@ -458,11 +459,6 @@ Task<bus::LocateForRead::Reply> ChunkReader::ask_page(InodeId inode, std::uint32
                          question, now);
   }
   co_return reply;
-}
-
-Task<std::uint64_t> ChunkReader::current_size(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose,
-                                              Instant deadline) {
-  co_return (co_await find_end(inode, std::move(path), chunks_hint, purpose, deadline)).size;
 }
 
 Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose,
@@ -481,6 +477,8 @@ Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, st
   while (true) {
     if (!page) {
       Result<bus::LocateForRead::Reply> asked = co_await ask_page(inode, first, count, path, deadline, from).outcome();
+      // The chunk has expired, as the last one has after a truncation to `begin`. A full page may start there.
+      if (!asked && asked.error().code == Code::not_kept && std::exchange(count, kPageBack) != kPageBack) continue;
       if (!asked) {
         attempts.failed("master", asked.error());
         co_await fail(attempts.give_up(asked.error()));
@@ -489,7 +487,7 @@ Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, st
       chunks = std::min(chunks, page->chunks);
     }
     if (page->size >= chunks * context_.master.chunk_size())
-      co_return End{page->size, in_doubt, 0, page->loss_stamp, lost};
+      co_return End{page->size, in_doubt, 0, page->loss_stamp, lost, page->gaps, page->chunks};
     std::uint32_t last = chunks - 1;
     if (last < first || last - first >= count) {
       count = kPageBack;
@@ -516,14 +514,15 @@ Task<ChunkReader::End> ChunkReader::find_end(InodeId inode, std::string path, st
     if (length && length->size > 0) {
       const std::uint64_t end = last * context_.master.chunk_size() + length->size;
       const std::uint64_t size = std::max(page->size, end);
-      co_return End{size, in_doubt, lost ? 0 : size - end, page->loss_stamp, lost};
+      const std::uint64_t gaps = end > page->size ? layout->gaps : page->gaps;
+      co_return End{size, in_doubt, lost ? 0 : size - end, page->loss_stamp, lost, gaps, page->chunks};
     }
     if (length) {
       chunks = last;
       continue;
     }
     if (purpose == For::stat) {
-      if (std::exchange(again, true)) co_return End{page->size, true};
+      if (std::exchange(again, true)) co_return End{.size = page->size, .in_doubt = true, .gaps = page->gaps};
     } else {
       Duration wait = backoff.next(context_.random);
       if (context_.executor.now() + wait >= deadline) co_await fail(attempts.give_up(length.error()));

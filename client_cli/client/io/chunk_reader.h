@@ -1,5 +1,6 @@
 // ChunkReader: reads bytes of one chunk from any replica that has them, verified end to end.
 //
+// * Positions in a file, and its size, are addresses here (bus/files/file_map.h).
 // * Replicas are tried in ReplicaChoice's order. If one takes longer than most recent reads, a second one is asked as
 //   well (HedgeClock), and the first answer counts.
 // * When all replicas have failed, the master is asked for the layout again, with pauses, until the operation's
@@ -37,8 +38,6 @@ class ChunkReader {
  public:
   explicit ChunkReader(Context& context) : context_(context) {}
 
-  // `size` bytes (at most 1 MiB), or fewer if the file ends before. Holes and gaps read as zeros.
-  Task<Bytes> read(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline);
   // Only committed bytes: fewer than `size` where the chunk ends.
   Task<ReadResult> read_committed(ChunkAt at, std::uint64_t offset, std::uint64_t size, Instant deadline) {
     return context_.meter.measure(Meter::Op::read, try_read(std::move(at), offset, size, deadline));
@@ -91,16 +90,16 @@ class ChunkReader {
   };
   // The file's current size: the master's, or the end of the last chunk that has a byte, whichever is larger. The last
   // chunks may be empty: their first write is in flight, or was never made.
-  Task<std::uint64_t> current_size(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose,
-                                   Instant deadline);
-
-  // The same, with more details.
   struct End {
     std::uint64_t size = 0;
     bool in_doubt = false;   // this is the synced size; a server that is down may have more bytes
     std::uint64_t hole = 0;  // bytes of the file after the end of its last chunk
     bus::Stamp loss_stamp = 0;
-    bool lost = false;  // the doubt has another reason: the last chunk is missing or too short on all its servers
+    bool lost = false;       // the doubt has another reason: the last chunk is missing or too short on all its servers
+    std::uint64_t gaps = 0;  // before `size`
+    std::uint32_t chunks = 0;  // including empty ones
+
+    std::uint64_t offset() const { return size - gaps; }
   };
   Task<End> find_end(InodeId inode, std::string path, std::uint32_t chunks_hint, For purpose, Instant deadline);
 

@@ -117,7 +117,7 @@ Task<std::vector<ChunkReader::Extent>> ChunkReader::extents_of(ChunkAt at, bus::
 // Whatever is uncertain counts as data, so that a read decides.
 Task<std::optional<ChunkReader::Extent>> ChunkReader::find_data(InodeId inode, std::string path, std::uint64_t offset) {
   const std::uint64_t chunk_size = context_.master.chunk_size();
-  for (auto first = static_cast<std::uint32_t>(offset / chunk_size);; first += kHolePage) {
+  for (auto first = static_cast<std::uint32_t>(offset / chunk_size);;) {
     const bus::LocateForRead::Reply page = co_await ask_page(inode, first, kHolePage, path, context_.deadline());
     for (const bus::ChunkLayout& layout : page.layout) {
       const ChunkAt at{inode, layout.index, path};
@@ -128,6 +128,7 @@ Task<std::optional<ChunkReader::Extent>> ChunkReader::find_data(InodeId inode, s
       if (found != extents.end()) co_return Extent{std::max(offset, found->begin), found->end};
     }
     if (first + std::uint64_t{kHolePage} >= page.chunks) co_return std::nullopt;
+    first = std::max(page.next, first + kHolePage);
   }
 }
 

@@ -40,6 +40,7 @@ struct ChunkWriter::Operation {
   unsigned first_hop = 0;   // the member the bytes are pushed to first, counted from the best one
   unsigned starved = 0;     // tries in a row in which the bytes did not reach the primary
   bool keeps_description = false;
+  bool frees = false;
 };
 
 Result<bus::Member> primary_of(const bus::ChunkLayout& layout) {
@@ -81,6 +82,7 @@ Task<Acknowledged> ChunkWriter::write_as(RequestId id, WriteFloors::Wanted& want
   Operation operation{at, deadline,
                       Attempts(fmt::format("write of {} bytes at {} of {}", content.size(), offset, at.text()))};
   operation.keeps_description = hint == SyncHint::before_naming;
+  operation.frees = content.hole > 0;
   ChunkVersion staged;  // whose members have got the bytes
   Instant sent;
   PushSeries pushes;
@@ -206,13 +208,18 @@ Task<bus::Member> ChunkWriter::next_primary(Operation& operation) {
   while (true) {
     const Instant asked = context_.executor.now();
     Result<bus::ChunkLayout> located = co_await locate(operation.at, operation.failed, operation.unreachable,
-                                                       operation.deadline, operation.keeps_description)
+                                                       operation.deadline, operation.keeps_description, operation.frees)
                                            .outcome();
     if (!located) {
       operation.attempts.failed("master", located.error());
       co_await fail(operation.attempts.give_up(located.error()));
     }
     operation.deadline = context_.extended(operation.deadline, asked, bus::LocateForWrite::kind);
+    if (operation.at.gaps.value_or(located->gaps) != located->gaps) {
+      const Error moved{
+          Code::conflict, fmt::format("{} was appended to or truncated meanwhile", operation.at.path), {}};
+      co_await fail(operation.attempts.give_up(moved));
+    }
     if (version_of(*located) > version_of(operation.layout)) operation.in_a_row.forward();
     operation.layout = std::move(*located);
     operation.failed = {};
@@ -259,12 +266,12 @@ Task<> ChunkWriter::recover(Operation& operation, Error error, ServerId server) 
 }
 
 Task<bus::ChunkLayout> ChunkWriter::locate(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline,
-                                           bool keeps_description) {
+                                           bool keeps_description, bool frees) {
   while (true) {
     std::optional<bus::ChunkLayout> cached =
         context_.layouts.find(at.inode, at.index, LayoutCache::Use::write, context_.executor.now());
     if (cached && version_of(*cached) > failed) co_return std::move(*cached);
-    Task<bus::ChunkLayout> asking = ask_master(at, failed, unreachable, deadline, keeps_description);
+    Task<bus::ChunkLayout> asking = ask_master(at, failed, unreachable, deadline, keeps_description, frees);
     auto flight = context_.locating_to_write.join({at.inode, at.index, failed}, std::move(asking));
     std::string what = "locating " + at.text();
     Result<bus::ChunkLayout> located =
@@ -275,10 +282,11 @@ Task<bus::ChunkLayout> ChunkWriter::locate(ChunkAt at, ChunkVersion failed, Serv
 }
 
 Task<bus::ChunkLayout> ChunkWriter::ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline,
-                                               bool keeps_description) {
+                                               bool keeps_description, bool frees) {
   const LayoutCache::Question question = context_.layouts.question();
   bus::LocateForWrite ask{at.inode,         at.index, failed.version, unreachable, context_.lock_holder(at.inode),
                           keeps_description};
+  ask.frees = frees;
   bus::ChunkLayout layout =
       co_await context_.master.change_aside(std::move(ask), "locating " + at.text() + " for writing", deadline);
   if (layout.index != at.index || layout.handle.value == 0 || layout.version.value == 0) {

@@ -79,7 +79,7 @@ class ChunkWriter {
   // A layout with an active version of a chunk that is not shared: from the cache, unless that is no newer than
   // `failed`. `unreachable`: a server that could not be reached just now, for the master to check.
   Task<bus::ChunkLayout> locate(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline,
-                                bool keeps_description = false);
+                                bool keeps_description = false, bool frees = false);
 
   // For reading back what was written.
   ChunkReader& reader() { return reader_; }
@@ -101,7 +101,7 @@ class ChunkWriter {
   // Finds the layout and the primary for the next try. Repeats what fails, or ends with the operation's error.
   Task<bus::Member> next_primary(Operation& operation);
   Task<bus::ChunkLayout> ask_master(ChunkAt at, ChunkVersion failed, ServerId unreachable, Instant deadline,
-                                    bool keeps_description);
+                                    bool keeps_description, bool frees);
   // After a failed try: prepares the next one, or ends with the operation's error.
   Task<> recover(Operation& operation, Error error, ServerId server = {});
 

@@ -14,30 +14,31 @@ namespace {
 
 constexpr Duration kKeepEvery = 10min;        // the master keeps an unfinished file for an hour
 constexpr std::size_t kConcurrentSyncs = 16;  // chunks, in sync_all()
+constexpr int kReloadsMax = 8;                // of the map, in one read
 constexpr std::string_view kWritten = "the earlier data was written";
 
 }  // namespace
 
 OpenFile::OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, FileInfo info, For purpose,
-                   ChunkReader::End end)
+                   ChunkReader::End end, FileMap map)
     : context_(context),
       reader_(reader),
       writer_(writer),
       info_(std::move(info)),
       purpose_(purpose),
-      size_(info_.size),
-      append_at_(info_.size),
+      map_(std::move(map)),
+      size_(map_.stored_size(info_.size)),
+      append_at_(size_),
       in_doubt_(end.in_doubt),
       has_lost_end_(end.lost),
       loss_stamp_(end.loss_stamp),
-      unsynced_(context, writer, info_, purpose != For::writing && purpose != For::writing_new),
+      unsynced_(context, writer, info_, !writes_in_place()),
       held_(purpose == For::writing_unfinished ? PackWriter::kSmallMax : 0),
       reading_(Pace::For::reads, kReadsMax * kFragmentMax, context.windows),
       writing_(Pace::For::writes, context.settings.window, context.windows),
       ahead_(context.master.chunk_size(), context.settings.read_ahead, reading_,
-             [this](std::uint64_t offset, std::uint64_t size) {
-               return read_piece(offset, size, Gaps::skipped, context_.deadline());
-             }) {
+             [this](std::uint64_t address, std::uint64_t size) { return read_up_to_gap(address, size); }) {
+  ahead_.seek(map_.begin());
   if (purpose_ == For::writing_unfinished) group_.spawn<void>(keep(), [](Result<>) {});
 }
 
@@ -48,8 +49,65 @@ Result<> OpenFile::check_open() const {
 
 Result<> OpenFile::check_writable(std::uint64_t offset, std::uint64_t size) const {
   if (Result<> open = check_open(); !open) return open;
-  if (purpose_ == For::reading) return fail(Code::invalid_argument, "{} was opened for reading", info_.path);
+  if (purpose_ == For::reading || purpose_ == For::reading_by_address)
+    return fail(Code::invalid_argument, "{} was opened for reading", info_.path);
   return check_range(offset, size, context_.master.chunk_size());
+}
+
+// The master would refuse too, but a cached layout may still lead to an expired chunk, for which the map is wrong.
+Result<> OpenFile::check_kept(std::uint64_t address) const {
+  if (address >= map_.begin()) return {};
+  return fail(Code::not_kept, "{} is kept from byte {} on: earlier bytes have expired", info_.path,
+              map_.shown_size(map_.begin()));
+}
+
+std::unexpected<Error> OpenFile::no_longer_has(std::uint64_t offset) const {
+  return fail(Code::conflict,
+              "{} no longer has byte {}: it was truncated, or has lost its end in a power cut or a restore", info_.path,
+              offset);
+}
+
+FileMap::Run OpenFile::run_at(std::uint64_t offset, std::uint64_t size) const {
+  const FileMap::Run run = map_.locate(offset);
+  const std::uint64_t chunk_size = context_.master.chunk_size();
+  return {run.offset, std::min({size, run.size, chunk_size - run.offset % chunk_size})};
+}
+
+Task<> OpenFile::reload_map() {
+  FileMap map = co_await load_map(&context_, info_.inode, info_.path);
+  if (purpose_ == For::reading_by_address) map = FileMap(context_.master.chunk_size(), {}, map.begin(), 0);
+  is_log_ = is_log_ || map.has_gaps() || map.begin() > 0;
+  map_ = std::move(map);
+}
+
+Task<> OpenFile::adopt(ChunkReader::End end) {
+  if (purpose_ != For::reading_by_address && map_.gaps_before(end.size) != end.gaps) co_await reload_map();
+  size_ = end.size;
+}
+
+Task<ChunkReader::End> OpenFile::find_end(std::uint32_t chunks) {
+  const ChunkReader::End end =
+      co_await reader_.find_end(info_.inode, info_.path, chunks, ChunkReader::For::reading, context_.deadline());
+  in_doubt_ = end.in_doubt;
+  has_lost_end_ = end.lost;
+  if (loss_stamp_ == 0) loss_stamp_ = end.loss_stamp;
+  co_return end;
+}
+
+Task<> OpenFile::measure(std::uint32_t chunks) {
+  const ChunkReader::End end = co_await find_end(chunks);
+  if (end.size <= size_) co_return;
+  // A cached layout may show a hole or a pack's part that has grown since. A new reader has none.
+  if (advanced_ != Instant() || info_.packed) context_.layouts.drop_file(info_.inode);
+  if (map_.gaps_before(end.size) != end.gaps) co_await reload_map();
+  size_ = std::max(size_, end.size);
+}
+
+Task<> OpenFile::start_over(std::uint32_t chunks) {
+  context_.layouts.drop_file(info_.inode);
+  const ChunkReader::End end = co_await find_end(chunks);
+  if (is_log_ || end.gaps > 0) co_await reload_map();
+  size_ = end.size;
 }
 
 struct OpenFile::Range {
@@ -62,12 +120,10 @@ struct OpenFile::Range {
 
 Task<Bytes> OpenFile::read(std::uint64_t offset, std::uint64_t size) {
   co_await check_open();
-  if (offset >= size_) co_return Bytes();
-  size = std::min(size, size_ - offset);
-  const std::uint64_t chunk_size = context_.master.chunk_size();
-  if (size <= std::min(kFragmentMax, chunk_size - offset % chunk_size)) {
-    co_return co_await read_piece(offset, size, Gaps::zeros, context_.deadline());
-  }
+  if (offset >= this->size()) co_return Bytes();
+  size = std::min(size, this->size() - offset);
+  if (const FileMap::Run run = run_at(offset, kFragmentMax); size <= run.size)
+    co_return co_await read_piece(run.offset, size, context_.deadline());
   reading_.resume(context_.executor.now());
   Range range{offset, std::string(size, '\0')};
   std::vector<Task<>> reads;
@@ -83,11 +139,10 @@ Task<Bytes> OpenFile::read(std::uint64_t offset, std::uint64_t size) {
 Task<> OpenFile::read_pieces(Range* range) {
   while (range->begun < std::min(range->bytes.size(), range->end) && !range->failed) {
     const std::uint64_t at = range->begun;
-    const std::uint64_t rest = std::min(range->bytes.size() - at, 2 * kFragmentMax);
-    const std::uint64_t size =
-        cut(range->offset + at, rest, context_.master.chunk_size(), reading_.piece()).front().size;
+    const FileMap::Run run = run_at(range->offset + at, std::min(range->bytes.size() - at, 2 * kFragmentMax));
+    const std::uint64_t size = cut(run.offset, run.size, context_.master.chunk_size(), reading_.piece()).front().size;
     range->begun = at + size;
-    Result<Bytes> got = co_await read_piece(range->offset + at, size, Gaps::zeros, context_.deadline()).outcome();
+    Result<Bytes> got = co_await read_piece(run.offset, size, context_.deadline()).outcome();
     if (!got && !range->failed) range->failed = std::move(got).error();
     if (got && got->size() < size) range->end = std::min(range->end, at + got->size());
     if (got && !got->empty()) std::memcpy(range->bytes.data() + at, got->data(), got->size());
@@ -100,44 +155,57 @@ Task<Bytes> OpenFile::next() {
   co_return co_await ahead_.next(size_);
 }
 
-Task<Bytes> OpenFile::read_gapless(std::uint64_t offset, std::uint64_t size) {
-  co_await check_open();
-  if (offset >= size_) co_return Bytes();
-  size = std::min(size, size_ - offset);
-  const std::uint64_t chunk_size = context_.master.chunk_size();
-  if (size > std::min(kFragmentMax, chunk_size - offset % chunk_size)) {
-    co_await fail(Code::invalid_argument, "{} bytes at {} of {} span two chunks, or are more than {}", size, offset,
-                  info_.path, kFragmentMax);
-  }
-  co_return co_await read_piece(offset, size, Gaps::skipped, context_.deadline());
+Task<Bytes> OpenFile::read_up_to_gap(std::uint64_t address, std::uint64_t size) {
+  co_await check_kept(address);
+  const std::uint64_t offset = map_.shown_size(address);
+  size = map_.shown_size(address + size) - offset;
+  if (size == 0) co_return Bytes();
+  Bytes bytes = co_await read_piece(address, size, context_.deadline());
+  if (bytes.size() < size) co_await no_longer_has(offset + bytes.size());
+  co_return bytes;
 }
 
+Task<Bytes> OpenFile::read_exactly(std::uint64_t offset, std::uint64_t size) {
+  size = std::min(size, this->size() - std::min(offset, this->size()));
+  Bytes bytes = co_await read(offset, size);
+  if (bytes.size() < size) co_await no_longer_has(offset + bytes.size());
+  co_return bytes;
+}
+
+// The map may lack the gaps that have appeared since it was loaded. It is right up to a chunk whose layout agrees with it.
 Task<Written> OpenFile::read_written(std::uint64_t offset) {
-  std::uint64_t missed = 0;
-  while (true) {
-    Result<Written> got = co_await read_kept(offset).outcome();
-    if (got) got->missed = missed;
-    if (got || got.error().code != Code::not_kept) co_return std::move(got);
-    const std::uint64_t begin = co_await reader_.begin_of(info_.inode, info_.path, context_.deadline());
-    if (begin <= offset) co_return std::move(got);
-    missed += begin - offset;
-    offset = begin;
+  const std::uint64_t asked = offset;
+  for (int reloads = 0;; ++reloads) {
+    const std::uint64_t address = map_.locate(offset).offset;
+    Result<Written> got = fail(Code::not_kept, "the start of {} keeps expiring", info_.path);
+    if (address >= map_.begin()) got = co_await read_kept(address).outcome();
+    if (!got && got.error().code != Code::not_kept) co_return std::move(got);
+    if (got &&
+        (got->bytes.empty() || purpose_ == For::reading_by_address || got->gaps == map_.gaps_before(got->offset))) {
+      got->offset = map_.shown_size(got->offset);
+      got->missed = offset - asked;
+      co_return std::move(got);
+    }
+    if (reloads == kReloadsMax) co_await fail(Code::unavailable, "the chunks of {} keep changing", info_.path);
+    if (reloads > 0) context_.layouts.drop_file(info_.inode);
+    co_await reload_map();
+    offset = std::max(asked, map_.shown_size(map_.begin()));
   }
 }
 
-Task<Written> OpenFile::read_kept(std::uint64_t offset) {
+Task<Written> OpenFile::read_kept(std::uint64_t address) {
   co_await check_open();
   if (!held_.content().empty()) co_await write_held();
   Instant deadline = context_.deadline();
   const std::uint64_t chunk_size = context_.master.chunk_size();
-  co_await check_range(offset, 1, chunk_size);
+  co_await check_range(address, 1, chunk_size);
   for (bool again = false;;) {
-    ChunkAt at = chunk(static_cast<std::uint32_t>(offset / chunk_size));
-    std::uint64_t in_chunk = offset % chunk_size;
+    ChunkAt at = chunk(static_cast<std::uint32_t>(address / chunk_size));
+    std::uint64_t in_chunk = address % chunk_size;
     std::uint64_t size = std::min(kFragmentMax - in_chunk % kFragmentMax, chunk_size - in_chunk);
     ReadResult got = co_await reader_.read_committed(at, in_chunk, size, deadline);
     in_doubt_ = in_doubt_ || got.in_doubt;
-    if (!got.bytes.empty()) co_return Written{offset, std::move(got.bytes)};
+    if (!got.bytes.empty()) co_return Written{address, std::move(got.bytes), 0, got.gaps};
     ChunkReader::Now now = co_await reader_.look_again(at, deadline);
     // The end that was read may be out of date: it came from members of an older version or, if another chunk follows,
     // from before the last append to this one.
@@ -146,15 +214,17 @@ Task<Written> OpenFile::read_kept(std::uint64_t offset) {
       reader_.forget(at);
       continue;
     }
-    if (!now.chunk_behind) co_return Written{offset, {}};
+    if (!now.chunk_behind) co_return Written{address, {}};
     if (got.in_doubt && !got.sealed)
       co_await fail(Code::unavailable, "a server that may have more of {} is down", at.text());
     again = false;
-    offset = (at.index + std::uint64_t{1}) * chunk_size;
+    address = (at.index + std::uint64_t{1}) * chunk_size;
   }
 }
 
-Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps gaps, Instant deadline) {
+Task<Bytes> OpenFile::read_piece(std::uint64_t address, std::uint64_t size, Instant deadline) {
+  co_await check_kept(address);
+  const std::uint64_t offset = map_.shown_size(address);
   if (!held_.content().empty()) co_await write_held();
   // Where the window has grown, each piece takes as much less of it.
   const std::uint64_t share = kReadsMax * kFragmentMax / std::max(kReadsMax, reading_.window() / kFragmentMax);
@@ -163,32 +233,73 @@ Task<Bytes> OpenFile::read_piece(std::uint64_t offset, std::uint64_t size, Gaps 
   if (context_.executor.now() >= deadline)
     co_await fail(Code::deadline, "waiting for earlier reads of {}: no answer in time", info_.path);
   std::uint64_t chunk_size = context_.master.chunk_size();
-  ChunkAt at = chunk(static_cast<std::uint32_t>(offset / chunk_size));
+  ChunkAt at = chunk(static_cast<std::uint32_t>(address / chunk_size));
   const Pace::Leg leg(reading_, size);
-  ReadResult got = co_await reader_.read_filled(std::move(at), offset % chunk_size, size, deadline);
+  ReadResult got = co_await reader_.read_filled(std::move(at), address % chunk_size, size, deadline);
   advanced_ = context_.executor.now();
   if (got.completion) leg.arrived(*got.completion, advanced_);
   if (reading_.is_congested()) context_.replicas.note_congestion(advanced_);
   in_doubt_ = in_doubt_ || got.in_doubt;
+  // A log that was truncated and has grown again has other gaps, so these bytes have another offset.
+  const bool is_mapped = writes_in_place() || (purpose_ == For::reading && is_log_);
+  if (is_mapped && got.completion && got.gaps != address - offset) {
+    context_.layouts.drop_file(info_.inode);
+    if (writes_in_place()) co_await start_over(info_.chunks);
+    co_await no_longer_has(offset);
+  }
+  const std::uint64_t end = offset + got.bytes.size();
   // No server knows of a write that is on its way to the end of a chunk.
   if (got.unsettled > 0 || (got.filled > 0 && info_.incomplete))
-    first_unsettled_ = std::min(first_unsettled_, offset + got.bytes.size() - got.filled - got.unsettled);
-  if (got.kind == ReadResult::Kind::gap)
-    co_return gaps == Gaps::zeros ? extended(std::move(got.bytes), size) : std::move(got.bytes);
+    first_unsettled_ = std::min(first_unsettled_, end - got.filled - got.unsettled);
+  const bool is_gap = got.kind == ReadResult::Kind::gap;
+  if (is_gap && purpose_ == For::reading_by_address) co_return extended(std::move(got.bytes), size);
+  // Only a truncation puts a gap where the map has bytes.
   const bool may_be_loss = got.loss_stamp > std::max(loss_stamp_, bus::stamp_of(1, 0));
-  if (got.bytes.size() < size && (gaps == Gaps::skipped || may_be_loss)) {
-    co_await fail(Code::conflict,
-                  "{} no longer has byte {}: it was truncated, or has lost its end in a power cut or a restore",
-                  info_.path, offset + got.bytes.size());
-  }
+  if (got.bytes.size() < size && (is_gap || may_be_loss)) co_await no_longer_has(end);
   co_return std::move(got.bytes);
 }
 
 Task<> OpenFile::write(std::uint64_t offset, Bytes bytes, SyncHint hint) {
   co_await check_writable(offset, bytes.size());
   if (bytes.empty()) co_return;
-  written_from_ = std::min(written_from_, offset);
-  if (!co_await hold(offset, bytes)) co_await write_to_chunks(offset, std::move(bytes), hint);
+  if (!is_log_ || !writes_in_place()) {
+    written_from_ = std::min(written_from_, offset);
+    if (co_await hold(offset, bytes)) co_return;
+    Result<> written = co_await write_to_chunks(offset, bytes, hint).outcome();
+    if (written || !met_unknown_gap_) co_return co_await std::move(written);
+    is_log_ = true;  // since it was opened. No byte has gone to a wrong address
+  }
+  co_await write_to_log(offset, std::move(bytes));
+}
+
+// A new chunk seals its predecessor. That one is filled first, or the hole before the bytes would become a gap.
+Task<> OpenFile::write_to_log(std::uint64_t offset, Bytes bytes) {
+  const InFlight::Ticket ticket = in_flight_.begin();
+  const Semaphore::Held turn = co_await log_turn_.take(1);
+  const std::uint64_t chunk_size = context_.master.chunk_size();
+  std::uint64_t chunks = 0;
+  if (met_unknown_gap_ || offset + bytes.size() > size()) {
+    context_.layouts.drop_file(info_.inode);
+    const ChunkReader::End end = co_await reader_.find_end(info_.inode, info_.path, info_.chunks,
+                                                           ChunkReader::For::writing, context_.deadline());
+    co_await reload_map();
+    size_ = end.size;
+    chunks = end.chunks;
+    met_unknown_gap_ = false;
+  }
+  co_await check_kept(map_.locate(offset).offset);
+  for (std::uint64_t done = 0; done < bytes.size();) {
+    const FileMap::Run run = run_at(offset + done, bytes.size() - done);
+    const std::uint64_t full = std::max(chunks, (size_ + chunk_size - 1) / chunk_size) * chunk_size;
+    written_from_ = std::min(written_from_, run.offset);
+    Result<> written;
+    if (run.offset >= full && size_ < full && !map_.gap_ends_at(full))
+      written = co_await write_to_chunks(full - 1, zeros(1)).outcome();
+    if (written) written = co_await write_to_chunks(run.offset, bytes.slice(done, run.size)).outcome();
+    if (!written && done > 0) co_await fail(after_effects(std::move(written).error(), kWritten));
+    co_await std::move(written);
+    done += run.size;
+  }
 }
 
 Task<bool> OpenFile::hold(std::uint64_t offset, Bytes bytes) {
@@ -255,6 +366,7 @@ Task<> OpenFile::append(Bytes bytes) {
   std::uint64_t start = std::max(append_at_, size_);
   co_await check_writable(start, bytes.size());
   if (append_error_) co_await fail(Error(*append_error_));
+  if (is_log_ && writes_in_place()) co_return co_await write(size(), std::move(bytes));
   const Result<bool> held = co_await hold(start, bytes).outcome();
   if (held && *held) co_return;
   if (!held) append_error_ = held.error();
@@ -323,7 +435,13 @@ Task<> OpenFile::write_fragment(Admitted admitted, InFlight::Ticket ticket, Sync
   if (purpose_ == For::writing_unfinished) hint = SyncHint::before_naming;
   const auto turn = writing_.needs_reservation(fragment.size) ? ChunkWriter::Turn::reserved : ChunkWriter::Turn::now;
   Acknowledged by;
-  (void)co_await writer_.write(chunk(fragment.chunk), fragment.offset, write.bytes, write.deadline, &by, hint, turn);
+  ChunkAt at = chunk(fragment.chunk);
+  if (writes_in_place()) at.gaps = map_.gaps_before(fragment.chunk * context_.master.chunk_size());
+  Result<ChunkHandle> written =
+      co_await writer_.write(std::move(at), fragment.offset, write.bytes, write.deadline, &by, hint, turn).outcome();
+  if (!written && writes_in_place() && (written.error().code == Code::conflict || written.error().code == Code::sealed))
+    met_unknown_gap_ = true;
+  (void)co_await std::move(written);
   unsynced_.note_write(fragment.chunk, by, fragment.offset, {fragment.size, crc});
   advanced_ = context_.executor.now();
   by.completion.atomic = write.atomic;
@@ -355,7 +473,8 @@ Task<> OpenFile::sync() {
 Task<> OpenFile::sync_all() {
   co_await check_writable(0, 0);
   // The bytes in a pack were synced before the file got its name.
-  for (std::uint32_t index = info_.packed ? 1 : 0; index * context_.master.chunk_size() < info_.size; ++index) {
+  for (std::uint32_t index = info_.packed ? 1 : 0; index * context_.master.chunk_size() < info_.end_address();
+       ++index) {
     if (unsynced_.chunks() >= kConcurrentSyncs) co_await sync();
     unsynced_.note_chunk(index);
     ++writes_;
@@ -367,7 +486,8 @@ Task<FileInfo> OpenFile::stat() {
   co_await check_open();
   bus::StatInode ask{info_.inode};
   FileInfo found = co_await context_.master.ask(ask, "stat " + info_.path, context_.deadline());
-  found.size = size_;
+  found.size = size();
+  found.gaps = size_ - size();
   co_return found;
 }
 
@@ -376,13 +496,19 @@ Task<> OpenFile::truncate(std::uint64_t size) {
   co_await sync();
   co_await claim_from(WriteClaim::kNoBytes);
   const std::string what = "truncate " + info_.path;
-  bus::TruncateInode ask{info_.inode, size};
+  bus::TruncateInode ask{.inode = info_.inode, .size = size, .gapless = true};
   Result<FileInfo> done = co_await context_.master.change(ask, what, context_.deadline()).outcome();
   context_.layouts.drop_file(info_.inode);
   if (!done) co_await fail(std::move(done));
   unsynced_.note_truncated(done->chunks);
-  size_ = append_at_ = size;
   must_complete_ = must_complete_ || (size == 0 && !done->appends);
+  is_log_ = done->appends;
+  if (done->gaps == 0) {
+    map_ = FileMap(context_.master.chunk_size(), {}, done->begin, 0);
+  } else if (Result<> mapped = co_await reload_map().outcome(); !mapped) {
+    co_await fail(after_effects(std::move(mapped).error(), "the file was truncated"));
+  }
+  size_ = append_at_ = map_.stored_size(size);
 }
 
 Task<OpenFile::Forced> OpenFile::force() {

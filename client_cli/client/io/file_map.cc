@@ -1,36 +1,47 @@
 #include "client_cli/client/io/file_map.h"
 
-#include <algorithm>
+#include "bus/messages/client/inode.h"
+#include "client_cli/client/cluster/context.h"
 
 namespace gfs::client {
+namespace {
 
-FileMap::FileMap(std::uint64_t chunk_size, const std::vector<std::uint64_t>& gaps, std::uint64_t begin,
-                 std::uint64_t expired_gaps)
-    : begin_(begin), expired_gaps_(std::min(expired_gaps, begin)) {
-  std::uint64_t skipped = expired_gaps_;
-  for (const std::uint64_t gap : gaps) {
-    if (gap < (gaps_.empty() ? begin : gaps_.back().end)) continue;
-    const std::uint64_t size = chunk_size - gap % chunk_size;
-    gaps_.push_back({gap, gap + size, gap - skipped});
-    skipped += size;
+constexpr int kListingsMax = 4;
+
+// The pages fit together unless the file was truncated meanwhile, or retention has overtaken the listing.
+Task<bus::ListGaps::Reply> list_all_gaps(Context* context, InodeId inode, std::string path) {
+  const std::string what = "locating chunks of " + path;
+  for (int listing = 0; listing < kListingsMax; ++listing) {
+    bus::ListGaps ask{inode};
+    bus::ListGaps::Reply all = co_await context->master.ask(ask, what, context->deadline());
+    while (all.more && !all.gaps.empty()) {
+      const FileMap known(context->master.chunk_size(), all.gaps, all.begin, all.expired_gaps);
+      ask.from = (all.gaps.back() / context->master.chunk_size() + 1) * context->master.chunk_size();
+      const bus::ListGaps::Reply page = co_await context->master.ask(ask, what, context->deadline());
+      if (page.before != known.gaps_before(ask.from) || (page.more && page.gaps.empty())) break;
+      all.gaps.insert(all.gaps.end(), page.gaps.begin(), page.gaps.end());
+      all.more = page.more;
+    }
+    if (!all.more) co_return all;
   }
+  co_return fail(Code::unavailable, "{}: the file keeps being truncated", what);
 }
 
-FileMap::Run FileMap::locate(std::uint64_t offset) const {
-  const auto next = std::ranges::upper_bound(gaps_, offset, {}, &Gap::shown);
-  const std::uint64_t skipped = next == gaps_.begin() ? expired_gaps_ : (next - 1)->end - (next - 1)->shown;
-  return {offset + skipped, next == gaps_.end() ? UINT64_MAX : next->shown - offset};
+}  // namespace
+
+Task<FileMap> load_map(Context* context, InodeId inode, std::string path) {
+  const bus::ListGaps::Reply all = co_await list_all_gaps(context, inode, std::move(path));
+  co_return FileMap(context->master.chunk_size(), all.gaps, all.begin, all.expired_gaps);
 }
 
-std::uint64_t FileMap::shown_size(std::uint64_t stored) const {
-  const auto next = std::ranges::lower_bound(gaps_, stored, {}, &Gap::begin);
-  if (next == gaps_.begin()) return stored - std::min(stored, expired_gaps_);
-  const Gap& last = *(next - 1);
-  return last.shown + (stored - std::min(stored, last.end));
-}
-
-bool FileMap::gap_ends_at(std::uint64_t stored) const {
-  return std::ranges::binary_search(gaps_, stored, {}, &Gap::end);
+Task<> complete_gaps(Context* context, bus::MountLook::Reply* reply) {
+  if (!reply->more_gaps) co_return;
+  std::string name = fmt::format("inode {}", reply->record.inode);
+  bus::ListGaps::Reply all = co_await list_all_gaps(context, reply->record.inode, std::move(name));
+  reply->gaps = std::move(all.gaps);
+  reply->begin = all.begin;
+  reply->expired_gaps = all.expired_gaps;
+  reply->more_gaps = false;
 }
 
 }  // namespace gfs::client

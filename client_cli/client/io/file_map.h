@@ -1,44 +1,24 @@
-// FileMap: translates between gapless offsets, which skip the gaps after sealed chunks, and those of the cluster.
-//
-//   cluster   |aaaaaa..|bbbbbbb.|ccc
-//   gapless   |aaaaaa|bbbbbbb|ccc
-//
-// Pure.
+// Gets the FileMap of a file from the master.
 #pragma once
 
-#include <cstdint>
-#include <vector>
+#include <string>
+
+#include "base/runtime/task.h"
+#include "bus/files/file_map.h"
+#include "bus/messages/client/mount.h"
 
 namespace gfs::client {
 
-class FileMap {
- public:
-  FileMap() = default;
-  // The last three arguments are those of bus::MountLook::Reply.
-  FileMap(std::uint64_t chunk_size, const std::vector<std::uint64_t>& gaps, std::uint64_t begin,
-          std::uint64_t expired_gaps);
+using bus::FileMap;
+struct Context;
 
-  // The cluster's offset of a byte, and the number of bytes from there to the next gap.
-  struct Run {
-    std::uint64_t offset = 0, size = 0;
-  };
-  Run locate(std::uint64_t offset) const;
-  // The cluster's size of a file that has this gapless size; and the reverse.
-  std::uint64_t stored_size(std::uint64_t size) const { return size == 0 ? 0 : locate(size - 1).offset + 1; }
-  std::uint64_t shown_size(std::uint64_t stored) const;
-  // Whether a gap ends at this offset of the cluster.
-  bool gap_ends_at(std::uint64_t stored) const;
-  // The cluster's offset of the first byte that retention has kept.
-  std::uint64_t begin() const { return begin_; }
+// A shadow may answer. `path` is for error texts.
+Task<FileMap> load_map(Context* context, InodeId inode, std::string path);
 
- private:
-  struct Gap {
-    std::uint64_t begin = 0, end = 0;  // in the cluster
-    std::uint64_t shown = 0;           // gapless
-  };
-
-  std::vector<Gap> gaps_;
-  std::uint64_t begin_ = 0, expired_gaps_ = 0;
-};
+// Adds the gaps that did not fit into the reply to a request with kGaps.
+Task<> complete_gaps(Context* context, bus::MountLook::Reply* reply);
+inline FileMap map_of(std::uint64_t chunk_size, const bus::MountLook::Reply& reply) {
+  return {chunk_size, reply.gaps, reply.begin, reply.expired_gaps};
+}
 
 }  // namespace gfs::client

@@ -1,6 +1,7 @@
 // OpenFile: the File an application holds. It splits ranges at chunk and fragment borders, bounds the bytes in flight,
 // and remembers which chunks sync() must force to disk.
 //
+// * Its callers name bytes by their offsets. Its state and its private functions use addresses (bus/files/file_map.h).
 // * All writes together have at most Settings::window bytes in flight, all reads kReadsMax pieces of 1 MiB. Under load both
 //   are less, and over a long and fast connection they are more (Pace).
 // * A fragment is atomic, so Pace makes fragments smaller only where no other writer can tell: in a file that has no name
@@ -26,6 +27,7 @@
 #include "client_cli/client/file.h"
 #include "client_cli/client/io/chunk_reader.h"
 #include "client_cli/client/io/chunk_writer.h"
+#include "client_cli/client/io/file_map.h"
 #include "client_cli/client/io/held_bytes.h"
 #include "client_cli/client/io/in_flight.h"
 #include "client_cli/client/io/pace.h"
@@ -39,20 +41,29 @@ class OpenFile final : public File {
  public:
   // writing_new: open() has created the file. writing_unfinished: it has no name yet (Filesystem::begin_file).
   // writing_mounted: a mount writes, and assumes that others do not write to the same bytes before it has synced them.
-  enum class For : std::uint8_t { reading, writing, writing_new, writing_unfinished, writing_mounted };
+  // It translates by itself, and passes addresses. reading_by_address: see open_by_address().
+  enum class For : std::uint8_t {
+    reading,
+    reading_by_address,
+    writing,
+    writing_new,
+    writing_unfinished,
+    writing_mounted
+  };
+  // `map` translates the offsets up to `info.size`.
   OpenFile(Context& context, ChunkReader& reader, ChunkWriter& writer, FileInfo info, For purpose,
-           ChunkReader::End end = {});
+           ChunkReader::End end = {}, FileMap map = {});
 
   const FileInfo& info() const override { return info_; }
-  std::uint64_t size() const override { return size_; }
+  std::uint64_t size() const override { return map_.shown_size(size_); }
   bool in_doubt() const override { return in_doubt_; }
   std::uint64_t first_unsettled() const override { return first_unsettled_; }
   Executor& executor() const override { return context_.executor; }
 
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size) override;
+  Task<Bytes> read_exactly(std::uint64_t offset, std::uint64_t size) override;
   Task<Bytes> next() override;
-  void seek(std::uint64_t offset) override { ahead_.seek(offset); }
-  Task<Bytes> read_gapless(std::uint64_t offset, std::uint64_t size) override;
+  void seek(std::uint64_t offset) override { ahead_.seek(map_.locate(offset).offset); }
   Task<Written> read_written(std::uint64_t offset) override;
   Task<> write(std::uint64_t offset, Bytes bytes) override { return write(offset, std::move(bytes), SyncHint::none); }
   Task<> write(std::uint64_t offset, Bytes bytes, SyncHint hint);
@@ -64,10 +75,19 @@ class OpenFile final : public File {
   Task<FileInfo> stat();
   // Syncs earlier writes first. not_found: the file was removed, or has no name yet.
   Task<> truncate(std::uint64_t size);
-  // Makes a hole of a range within a chunk that exists. It counts as a write.
+  // Makes a hole of a range of addresses within a chunk that exists. It counts as a write.
   Task<> punch(std::uint64_t offset, std::uint64_t size);
   // Like sync(), but also covers the bytes that the file had when it was opened. Their writer may not have synced them.
   Task<> sync_all();
+
+  const FileMap& map() const { return map_; }
+  std::uint64_t end_address() const { return size_; }
+  // Takes the size from a later result of ChunkReader::find_end().
+  Task<> adopt(ChunkReader::End end);
+  // Asks the last of these many chunks where the file ends now. The size never falls.
+  Task<> measure(std::uint32_t chunks);
+  // The same for a reader of a file that has been rewritten, and so may be shorter.
+  Task<> start_over(std::uint32_t chunks);
 
   bool has_lost_end() const { return has_lost_end_; }
   For purpose() const { return purpose_; }
@@ -119,12 +139,24 @@ class OpenFile final : public File {
   Result<> check_open() const;
   Result<> check_writable(std::uint64_t offset, std::uint64_t size) const;
 
-  // read_written(), but not_kept if the file has let go of the chunk.
-  Task<Written> read_kept(std::uint64_t offset);
-  // Reads one piece within a chunk, at most 1 MiB; waits for one of kReadsMax slots. Holes read as zeros. With
-  // Gaps::zeros a piece is short if the file was truncated, and with Gaps::skipped at the end of a sealed chunk.
-  enum class Gaps : std::uint8_t { zeros, skipped };
-  Task<Bytes> read_piece(std::uint64_t offset, std::uint64_t size, Gaps gaps, Instant deadline);
+  // Whether this handle writes by offset to a file that others may append to.
+  bool writes_in_place() const { return purpose_ == For::writing || purpose_ == For::writing_new; }
+  // Writes to an appended file, one chunk after the other.
+  Task<> write_to_log(std::uint64_t offset, Bytes bytes);
+  Task<> reload_map();
+  Task<ChunkReader::End> find_end(std::uint32_t chunks);
+  // The address of an offset, and how many of `size` bytes follow it without a gap in the same chunk.
+  FileMap::Run run_at(std::uint64_t offset, std::uint64_t size) const;
+  Result<> check_kept(std::uint64_t address) const;
+  std::unexpected<Error> no_longer_has(std::uint64_t offset) const;
+
+  // read_written() with addresses, but not_kept if the file has let go of the chunk.
+  Task<Written> read_kept(std::uint64_t address);
+  // Reads one piece within a chunk, at most 1 MiB; waits for one of kReadsMax slots. Holes read as zeros. A piece is
+  // short if the file was truncated.
+  Task<Bytes> read_piece(std::uint64_t address, std::uint64_t size, Instant deadline);
+  // The same for ReadAhead. It leaves out the part of the range that is a gap, and is never short otherwise.
+  Task<Bytes> read_up_to_gap(std::uint64_t address, std::uint64_t size);
   // A range that is being read by several tasks.
   struct Range;
   Task<> read_pieces(Range* range);
@@ -154,7 +186,10 @@ class OpenFile final : public File {
 
   // State.
   bool closed_ = false;
-  std::uint64_t size_;  // as far as known
+  FileMap map_;
+  bool is_log_ = info_.appends;
+  bool met_unknown_gap_ = false;  // a write was refused, because the file has gaps that the map lacks
+  std::uint64_t size_;            // as far as known
   std::uint64_t append_at_;
   std::uint64_t piece_min_ = 0;
   std::uint64_t writes_ = 0;                             // acknowledged
@@ -162,13 +197,13 @@ class OpenFile final : public File {
   std::uint64_t written_from_ = bus::SetSize::kNowhere;  // since the last report
   std::uint64_t first_unsettled_ = UINT64_MAX;
   bool in_doubt_;
-  const bool has_lost_end_;
+  bool has_lost_end_;
   bus::Stamp loss_stamp_;  // when the size was found; 0: unknown
   UnsyncedWrites unsynced_;
   std::optional<Error> append_error_;
   HeldBytes held_;
   bool offered_ = false;
-  bool claims_ = purpose_ == For::writing || purpose_ == For::writing_new;
+  bool claims_ = writes_in_place();
   bool must_complete_ = false;  // the master may take the file for incomplete, although nothing was written
   std::uint32_t saves_ = 0;     // that are running
   WriteClaim claim_{context_, info_, [this] {
@@ -179,6 +214,7 @@ class OpenFile final : public File {
   Pace writing_;
   Semaphore write_turn_{1};  // keeps the fragments of concurrent writes in order
   Semaphore append_turn_{1};
+  Semaphore log_turn_{1};
   Semaphore reads_{kReadsMax * kFragmentMax};
   InFlight in_flight_;
   ReadAhead ahead_;

@@ -1,6 +1,6 @@
 // ReadResult: the outcome of reading a range of one chunk. Every interface reads through it.
 //
-// A replica can return fewer bytes than were requested for four reasons, and only two of them may be shown as zeros.
+// A replica can return fewer bytes than were requested for four reasons, and only a hole may be shown as zeros.
 // ChunkReader turns `lost` into an error, so its callers cannot overlook a loss.
 //
 // Pure.
@@ -19,7 +19,7 @@ struct ReadResult {
   enum class Kind : std::uint8_t {
     data,  // There is no such part, or the data ends there for now.
     hole,  // It was never written, and reads as zeros.
-    gap,   // It is the unused end of a sealed chunk. Sequential reads skip it.
+    gap,   // It is the unused end of a sealed chunk. It has addresses, but no offsets.
     lost,  // It contains bytes that were synced.
   };
 
@@ -33,6 +33,7 @@ struct ReadResult {
   std::optional<Pace::Completion> completion = {};  // if a replica was asked
   std::uint64_t unsettled = 0;                      // as in bus::ReadChunk
   std::uint64_t filled = 0;                         // the zeros that read_filled() has added
+  std::uint64_t gaps = 0;                           // as in the chunk's layout, if there are bytes
 };
 
 // Returns the length below which a replica has lost bytes. For a packed file, it counts from the start of the file.

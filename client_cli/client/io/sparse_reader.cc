@@ -31,7 +31,7 @@ Task<SparseReader::Piece> SparseReader::next() {
 
 Task<SparseReader::Piece> SparseReader::skip_to(std::uint64_t end) {
   if (end > at_ + rest_.size()) file_.seek(end);
-  (void)co_await file_.read_gapless(end - 1, 1);  // fails if the file has lost its end instead
+  (void)co_await file_.read_exactly(end - 1, 1);  // fails if the file has lost its end instead
   rest_ = rest_.slice(std::min<std::uint64_t>(end - at_, rest_.size()));
   const std::uint64_t begin = std::exchange(at_, end);
   co_return Piece{end - begin, {}};

@@ -41,24 +41,32 @@ Task<Object> Objects::look(std::string path, Use use) {
   const bus::MountLook::Reply& reply = reader->found();
   object.kind = object_kind(reply.record);
   object.version = {reply.record.inode, reply.record.ctime_ns};
-  object.size = object.kind == Object::Kind::file ? reply.record.size : 0;
+  object.begin = std::min(reply.record.begin, reply.record.size);
+  object.size = object.kind == Object::Kind::file ? reply.record.size - object.begin : 0;
   object.mtime_ms = reply.record.attributes.mtime_ms;
   object.appends = reply.record.appends;
   object.writable = reply.writable;
   object.is_in_snapshot = reply.record.read_only;
   object.is_hard_linked = object.kind == Object::Kind::file && reply.record.links > 1;
   object.epoch = bus::epoch_of(reply.stamp);
-  if (use) object.content = reader;
   for (const bus::ExtendedAttribute& one : reply.xattrs) {
     if (one.name == bus::kObjectXattr) object.description = one.value;
     if (one.name == bus::kTagsXattr) object.tags = one.value;
     if (one.name == bus::kPublicXattr) object.public_key = one.value;
   }
+  if (!use) co_return object;
+  object.content = reader;
+  if (!object.appends) co_return object;
+  const std::uint64_t end = co_await reader->include_unsynced();
+  if (end > reply.record.size) object.description.clear();  // so that the ETag depends on the size
+  object.size = end - object.begin;
   co_return object;
 }
 
 Task<bus::ListObjects::Reply> Objects::list(bus::ListObjects ask) {
-  return ask_leader(parts_.context, ask, "list " + ask.top);
+  bus::ListObjects::Reply page = co_await ask_leader(parts_.context, ask, "list " + ask.top);
+  for (bus::ListObjects::Entry& entry : page.entries) entry.size -= std::min(entry.size, entry.begin);
+  co_return page;
 }
 
 std::shared_ptr<File> Objects::open(InodeId inode, std::string path, std::uint64_t size) {

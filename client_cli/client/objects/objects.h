@@ -27,7 +27,8 @@ class Objects {
  public:
   explicit Objects(Filesystem& filesystem) : filesystem_(filesystem), parts_(filesystem.parts()) {}
 
-  // The result has the path as its key. With a `use`, a file is opened as by VersionReader::open().
+  // The result has the path as its key. With a `use`, a file is opened as by VersionReader::open(), and the size of
+  // a log includes all acknowledged appends.
   using Use = std::optional<VersionReader::Use>;
   Task<Object> look(std::string path, Use use = {});
   Task<bus::ListObjects::Reply> list(bus::ListObjects ask);

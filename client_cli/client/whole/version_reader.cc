@@ -1,94 +1,109 @@
 #include "client_cli/client/whole/version_reader.h"
 
-#include "base/mutant.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/io/open_file.h"
 
 namespace gfs::client {
 namespace {
 
-constexpr Duration kWaitForClose = 2s;
-
-bool still_has_version(const bus::MountLook::Reply& now, const bus::MountLook::Reply& then) {
-  if (bus::epoch_of(now.stamp) != bus::epoch_of(then.stamp) || now.record.size < then.record.size) return false;
-  return now.writes.revision == then.writes.revision || MUTANT("reader_ignores_revision");
+Error changed(std::string_view path) {
+  return {.code = Code::conflict,
+          .message = fmt::format("{} changed while it was being read", path),
+          .advice = "read it again when nothing writes to it, or read it from a snapshot"};
 }
 
 }  // namespace
 
-bool is_being_rewritten(const bus::WriteState& writes) {
-  return writes.rewritten && writes.quiet_ms < to_ms(VersionReader::kQuietMax) &&
-         writes.open_ms < to_ms(VersionReader::kOpenMax);
-}
-
 Task<> VersionReader::open(bus::MountLook ask, Use use) {
+  if (use == Use::following) co_return co_await open_now(std::move(ask), use);
   Executor& executor = filesystem_.executor();
   const Instant until = executor.now() + kWaitForClose;
   for (Duration pause = 10ms;; pause = std::min<Duration>(2 * pause, 250ms)) {
     co_await open_now(ask, use);
     const bus::WriteState& writes = found_.writes;
-    const bool may_close =
-        is_being_rewritten(writes) || (writes.being_written && writes.open_ms < to_ms(kWaitForClose));
+    const bool may_close = writes.rewritten || (writes.being_written && writes.open_ms < to_ms(kWaitForClose));
     if (!may_close || executor.now() >= until) break;
     co_await executor.sleep(pause);
   }
-  if (is_being_rewritten(found_.writes) && !MUTANT("open_file_is_version"))
-    co_await fail(Code::unavailable, "{} is being rewritten", path_);
+  if (const Result<> usable = check_state(found_, Accept::growing, path_); !usable)
+    co_await fail(Code::unavailable, "{}", usable.error().message);
 }
 
-Task<> VersionReader::open_now(bus::MountLook ask, Use use) {
+Task<> VersionReader::open_now(bus::MountLook ask, Use use) { return find(std::move(ask), use, {.path = path_}); }
+
+// The layout of a small file comes with the reply, which saves a request.
+Task<> VersionReader::open_described(FileInfo info) {
+  bus::MountLook ask{.inode = info.inode, .wants = info.packed ? bus::MountLook::kLayout : 0};
+  return find(std::move(ask), Use::content, std::move(info));
+}
+
+Task<> VersionReader::find(bus::MountLook ask, Use use, FileInfo info) {
   Admin::Parts& parts = filesystem_.parts();
   holding_.cancel();
-  if (use == Use::content && id_ == 0) id_ = parts.context.random.next() | 1;
-  if (use == Use::content) ask.wants |= bus::MountLook::kHold | bus::MountLook::kGaps;
+  if (use != Use::attributes && id_ == 0) id_ = parts.context.random.next() | 1;
+  if (use != Use::attributes) ask.wants |= bus::MountLook::kHold | bus::MountLook::kGaps;
   found_ = co_await look(std::move(ask));
-  if (use != Use::content) co_return;
-  map_ = FileMap(filesystem_.chunk_size(), found_.gaps, found_.begin, found_.expired_gaps);
-  parts.context.layouts.drop_file(found_.record.inode);
-  FileInfo info{.path = path_, .size = map_.stored_size(found_.record.size), .inode = found_.record.inode};
-  file_ =
-      std::make_shared<OpenFile>(parts.context, parts.reader, parts.writer, std::move(info), OpenFile::For::reading);
+  if (use == Use::attributes) co_return;
+  co_await complete_gaps(&parts.context, &found_);
+  const bus::InodeRecord& record = found_.record;
+  LayoutCache& layouts = parts.context.layouts;
+  layouts.drop_file(record.inode);
+  for (const bus::ChunkLayout& layout : std::exchange(found_.layout, {}))
+    layouts.put(record.inode, layout, LayoutCache::Use::read, layouts.question(), parts.context.executor.now());
+  FileMap map = map_of(filesystem_.chunk_size(), found_);
+  info.inode = record.inode;
+  info.size = record.size;
+  info.gaps = map.stored_size(record.size) - record.size;
+  info.begin = begin();
+  info.expired_gaps = found_.expired_gaps;
+  info.chunks = record.chunks;
+  info.packed = record.chunks == 1 && record.pack.value != 0;
+  info.appends = record.appends;
+  info.incomplete = found_.writes.being_written && (info.incomplete || !record.appends);
+  info.mtime_ms = record.attributes.mtime_ms;
+  info.mtime_ns = record.attributes.mtime_ns;
+  file_ = std::make_shared<OpenFile>(parts.context, parts.reader, parts.writer, std::move(info), OpenFile::For::reading,
+                                     ChunkReader::End(), std::move(map));
   if (found_.writes.known) holding_.spawn(renew_hold());
 }
 
 Task<std::uint64_t> VersionReader::include_unsynced() {
-  std::shared_ptr<File> file = co_await filesystem_.open(path_, Filesystem::Open::read);
-  const std::uint64_t size = map_.shown_size(file->size());
-  if (size <= found_.record.size) co_return found_.record.size;
-  // A further chunk may follow a gap that the map lacks.
-  if (file->info().inode != found_.record.inode || file->size() > found_.record.chunks * filesystem_.chunk_size())
-    co_await fail(Code::conflict, "{} changed while it was being read", path_);
-  file_ = std::move(file);
-  co_return size;
+  if (!may_have_unsynced_end(found_)) co_return found_.record.size;
+  Admin::Parts& parts = filesystem_.parts();
+  const ChunkReader::End end = co_await parts.reader.find_end(found_.record.inode, path_, found_.record.chunks,
+                                                              ChunkReader::For::reading, parts.context.deadline());
+  if (end.in_doubt) co_await fail(unknown_end_error(path_, end.lost));
+  if (end.offset() <= found_.record.size) co_return found_.record.size;
+  if (file_) co_await static_cast<OpenFile&>(*file_).adopt(end);
+  co_return end.offset();
 }
 
 Task<Bytes> VersionReader::read(std::uint64_t offset, std::uint64_t size) {
-  std::string joined;
-  while (joined.size() < size) {
-    const FileMap::Run run = map_.locate(offset + joined.size());
-    const bool has_expired = run.offset < map_.begin();
-    const std::uint64_t part =
-        std::min(size - joined.size(), has_expired ? std::min(map_.begin() - run.offset, kFragmentMax) : run.size);
-    Bytes bytes = has_expired ? zeros(part) : Bytes();
-    if (!has_expired) bytes = co_await file_->read(run.offset, part);
-    if (bytes.size() != part) co_await fail(Code::conflict, "{} was truncated while it was being read", path_);
-    if (part == size) co_return bytes;
-    joined += bytes.view();
-  }
-  co_return Bytes::of(std::move(joined));
+  Bytes bytes = co_await file_->read(offset, size);
+  if (bytes.size() != size) co_await fail(Code::conflict, "{} was truncated while it was being read", path_);
+  co_return bytes;
 }
 
 Task<> VersionReader::confirm() {
-  holding_.cancel();
-  Result<bus::MountLook::Reply> now = co_await look({.inode = found_.record.inode}).outcome();
-  if (!now && now.error().code != Code::not_found) co_await fail(Error(now.error()));
-  if (!now || !still_has_version(*now, found_))
-    co_await fail(Code::conflict, "{} changed while it was being read", path_);
+  Result<bus::MountLook::Reply> now = co_await confirm_now(Hold::end).outcome();
+  if (!now && now.error().code == Code::not_found) co_await fail(changed(path_));
+  (void)co_await std::move(now);
+}
+
+Task<bus::MountLook::Reply> VersionReader::look_again(Hold hold) {
+  if (hold == Hold::end) holding_.cancel();
+  return look({.inode = found_.record.inode, .wants = hold == Hold::renew ? bus::MountLook::kHold : 0});
+}
+
+Task<bus::MountLook::Reply> VersionReader::confirm_now(Hold hold) {
+  bus::MountLook::Reply now = co_await look_again(hold);
+  if (!has_same_version(now, found_)) co_await fail(changed(path_));
+  co_return now;
 }
 
 Task<> VersionReader::read_all(Sink sink) {
   constexpr std::uint64_t kReadAtOnce = 4 << 20;
-  for (std::uint64_t at = map_.shown_size(map_.begin()); at < found_.record.size; at += kReadAtOnce)
+  for (std::uint64_t at = begin(); at < found_.record.size; at += kReadAtOnce)
     co_await sink(co_await read(at, std::min(kReadAtOnce, found_.record.size - at)));
   co_await confirm();
 }
@@ -103,7 +118,7 @@ Task<bus::MountLook::Reply> VersionReader::look(bus::MountLook ask) {
 Task<> VersionReader::renew_hold() {
   while (true) {
     co_await filesystem_.executor().sleep(std::chrono::milliseconds(bus::MountLook::kReadMs / 4));
-    (void)co_await look({.inode = found_.record.inode, .wants = bus::MountLook::kHold}).outcome();
+    (void)co_await look_again(Hold::renew).outcome();
   }
 }
 

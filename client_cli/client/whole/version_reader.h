@@ -1,4 +1,4 @@
-// VersionReader: reads one whole version of a file, without gaps, or fails (docs/design/versions.md).
+// VersionReader: reads one whole version of a file, or fails (docs/design/versions.md).
 //
 //   VersionReader reader(filesystem, path);
 //   co_await reader.open({.path = path});
@@ -12,39 +12,52 @@
 #include "base/runtime/task_group.h"
 #include "bus/messages/client/mount.h"
 #include "client_cli/client/filesystem.h"
+#include "client_cli/client/whole/version_rules.h"
 
 namespace gfs::client {
 
-// Whether the file is between two versions, and its writer is still expected to close it.
-bool is_being_rewritten(const bus::WriteState& writes);
-
 class VersionReader {
  public:
-  // A file that is being rewritten is read as it is once it has been quiet, or open, for this long.
-  static constexpr Duration kQuietMax = 1min, kOpenMax = 15min;
   using Sink = std::function<Result<>(const Bytes&)>;
 
   // `path` is for messages.
   VersionReader(Filesystem& filesystem, std::string path) : filesystem_(filesystem), path_(std::move(path)) {}
 
   // Finds the file that `ask` names, and waits a moment for its writer. unavailable: it is being rewritten.
-  enum class Use : std::uint8_t { content, attributes };
+  // `following` is `content` for a reader that shows the file while it changes, and so takes it in any state.
+  enum class Use : std::uint8_t { content, attributes, following };
   Task<> open(bus::MountLook ask, Use use = Use::content);
   // Takes the file in whatever state it is.
   Task<> open_now(bus::MountLook ask, Use use = Use::content);
+  // The same for a file that was just looked up. file() gets its attributes.
+  Task<> open_described(FileInfo info);
+  // Unless the use is `attributes`.
+  const std::shared_ptr<File>& file() const { return file_; }
   // With `writes.being_written`, it is only a part of a version.
   const bus::MountLook::Reply& found() const { return found_; }
+  // With Use::content: the offset of the first byte that retention has kept.
+  std::uint64_t begin() const { return found_.begin - found_.expired_gaps; }
 
   // For a log: lets read() include the appends that the master has not heard of yet. Returns the size with them.
+  // unavailable: the end is in doubt.
   Task<std::uint64_t> include_unsynced();
-  // Returns exactly this range. Expired bytes are zeros.
+  // Returns exactly this range. not_kept: some of it has expired.
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
   // Ends the read. conflict: the file has changed, other than by growing, or is gone.
   Task<> confirm();
-  // Reads everything, and confirms it.
+  // Reads everything from begin() on, and confirms it.
   Task<> read_all(Sink sink);
 
+  // For a read with several steps. The first function returns the file's present state, and the second one also fails if
+  // that has another version. not_found: the file is gone.
+  enum class Hold : std::uint8_t { end, renew };
+  Task<bus::MountLook::Reply> look_again(Hold hold);
+  Task<bus::MountLook::Reply> confirm_now(Hold hold);
+  // The hold lapses from now on, unless one of them renews it.
+  void stop_renewing() { holding_.cancel(); }
+
  private:
+  Task<> find(bus::MountLook ask, Use use, FileInfo info);
   Task<bus::MountLook::Reply> look(bus::MountLook ask);
   Task<> renew_hold();
 
@@ -52,7 +65,6 @@ class VersionReader {
   const std::string path_;
   std::uint64_t id_ = 0;
   bus::MountLook::Reply found_;
-  FileMap map_;
   std::shared_ptr<File> file_;
   TaskGroup holding_;
 };

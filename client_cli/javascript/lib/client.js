@@ -149,18 +149,20 @@ export class Client {
 
   // ---- Bytes
 
-  async read(path, offset = undefined, size = undefined) {
+  async read(path, offset = undefined, size = undefined, options = undefined) {
     if (offset !== undefined) sizeOf(offset, "offset");
     if (size !== undefined) sizeOf(size, "size");
-    const file = await this.open(path, "r", { gapless: offset === undefined });
+    const file = await this.open(path, "r", options);
     try {
       return await file.read(offset, size);
     } finally {
       await file.drop();
     }
   }
-  async get(path, encoding = undefined) {
-    const bytes = await this.read(path);
+  async get(path, given = undefined) {
+    const all = typeof given === "string" ? { encoding: given } : given;
+    const { encoding, ...options } = optionsOf(all, ["encoding", "incomplete"]);
+    const bytes = await this.read(path, undefined, undefined, options);
     return encoding ? bytes.toString(encoding) : bytes;
   }
   async write(path, data, offset = undefined) {
@@ -216,7 +218,8 @@ export class Client {
     return this.#copy("copy", source, target, options);
   }
   async #copy(what, source, target, options) {
-    const { replace = true, signal, ...flags } = optionsOf(options, ["replace", "update", "delete", "signal"]);
+    const known = ["replace", "update", "delete", "signal", ...(what === "upload" ? [] : ["incomplete"])];
+    const { replace = true, signal, ...flags } = optionsOf(options, known);
     const how = flagsOf({ noReplace: !flagOf(replace, "replace"), ...flags });
     const decode = (totals) => ({ totals: structs.totalsAt(totals) });
     const given = { path: pathOf(source, "source"), other: pathOf(target, "target"), how, decode };
@@ -233,10 +236,10 @@ export class Client {
   }
 
   async open(path, flags = "r", options = undefined) {
-    const { gapless } = optionsOf(typeof options === "number" ? null : options, ["gapless"]); // node:fs has a mode here
-    const how = howOf(flags, flagOf(gapless, "gapless"));
+    const given = typeof options === "number" ? null : options; // node:fs has a mode here
+    const how = howOf(flags, flagOf(optionsOf(given, ["incomplete"]).incomplete, "incomplete"));
     const { opened } = await this.#call("fileOpen", { path: pathOf(path), how });
-    return new File(opened, path, flags, gapless === undefined && flags === "r");
+    return new File(opened, path, flags);
   }
   createReadStream(path, options) {
     return new FileReadStream(this, pathOf(path), options);

@@ -10,44 +10,53 @@ const AT_ONCE = 4; // pieces that are read concurrently
 const BUFFER_MAX = Math.min(constants.MAX_LENGTH, totalmem()); // Node's own limit is 8 PiB
 
 // gfs_how
-const FLAGS = { r: 0, "r+": 1, a: 2, "a+": 2, wx: 3, "wx+": 3, w: 4, "w+": 4 };
-const READ_GAPLESS = 5;
+const FLAGS = { r: 0, "r+": 1, wx: 3, "wx+": 3, w: 4, "w+": 4, a: 7, "a+": 7 };
+const READ_INCOMPLETE = 9;
 
-export function howOf(flags, gapless = false) {
-  if (gapless && flags !== "r") throw new TypeError(`a gapless file is read-only, so its flags cannot be ${flags}`);
-  if (gapless) return READ_GAPLESS;
+export function howOf(flags, incomplete = false) {
+  if (incomplete && flags !== "r") throw new TypeError(`incomplete is only for reading, so the flags cannot be ${flags}`);
+  if (incomplete) return READ_INCOMPLETE;
   if (Object.hasOwn(FLAGS, flags)) return FLAGS[flags];
   throw new TypeError(`${flags} is no way to open a file; there are ${Object.keys(FLAGS).join(", ")}`);
 }
 
 export const replaces = (flags) => howOf(flags) === FLAGS.w;
+export const appends = (flags) => howOf(flags) === FLAGS.a;
 
-// A replacement that is never closed is discarded, which differs from node:fs and must not go unnoticed.
-const unclosed = new Set();
-function warnOfUnclosed() {
-  for (const { path } of unclosed) process.emitWarning(`${path} was not written: its file or stream was never closed`);
-  unclosed.clear();
-}
+// The open replacements. Each has a function that returns the write that it still lacks, or null if it is incomplete.
+export const unclosed = new Map();
 
 export class File {
   #handle;
   #running = new Running();
   #closing;
-  #replacement;
-  #warnsOfGaps; // the program has not said whether it wants them
-  #next; // the position for write() after all earlier writes; undefined: the end of the file
+  #next = 0; // the position for write() after all earlier writes
   #truncating; // the latest truncate(), which later writes wait for
 
-  constructor(handle, path, flags, warnsOfGaps = false) {
-    this.#warnsOfGaps = warnsOfGaps;
+  constructor(handle, path, flags) {
     this.#handle = handle;
     this.path = path;
     this.flags = flags;
-    this.#next = flags.startsWith("a") ? undefined : 0;
-    forgotten.register(this, { what: "fileDrop", handle, running: this.#running }, this);
-    if (!replaces(flags)) return;
-    if (!process.listeners("beforeExit").includes(warnOfUnclosed)) process.on("beforeExit", warnOfUnclosed);
-    unclosed.add((this.#replacement = { path }));
+    this.begin = Number(gfs().fileBegin(handle));
+    if (!replaces(flags)) {
+      forgotten.register(this, { what: "fileClose", handle, running: this.#running }, this);
+      return;
+    }
+    // The process may exit with status 0 after this Worker has failed, or in the middle of a write.
+    gfs().storeAtExit(handle, 0);
+    if (!process.listeners("exit").includes(File.#storeUnclosed)) process.on("exit", File.#storeUnclosed);
+    unclosed.set(this, () => ({ offset: 0, data: Buffer.alloc(0) }));
+  }
+
+  // libgfs publishes these files if the status stays 0, and names the others on standard error.
+  static #storeUnclosed(status) {
+    if (status !== 0) return;
+    for (const [file, rest] of unclosed) {
+      const last = file.#running.idle ? rest() : null;
+      if (!last) continue;
+      if (last.data.length > 0) gfs().fileWrite(file.#handle, last.offset, last.data, last.data.length);
+      gfs().storeAtExit(file.#handle, 1); // after a failed write, libgfs fails the process instead
+    }
   }
 
   get closed() {
@@ -66,28 +75,19 @@ export class File {
     return (await this.#call("fileSize")).value;
   }
 
-  async read(offset = 0, size = undefined) {
-    const data = await this.#read(offset, size);
-    if (this.#warnsOfGaps && !this.closed && gfs().hasReadGap(this.#handle)) {
-      this.#warnsOfGaps = false;
-      process.emitWarning(`${this.path} was appended to, and a read has returned zeros for a gap between its chunks. ` +
-        "Open it with { gapless: true } to leave the gaps out, or with { gapless: false } to keep them.");
-    }
-    return data;
-  }
-  async #read(offset, size) {
+  async read(offset = this.begin, size = undefined) {
     sizeOf(offset, "offset");
-    if (size !== undefined) sizeOf(size, "size");
-    const wanted = size ?? PIECE;
-    if (wanted <= PIECE) {
-      const { data, value } = await this.#call("fileRead", { offset, size: wanted });
-      if (size !== undefined || value < wanted) return data ?? Buffer.alloc(0);
-    }
+    if (size !== undefined && sizeOf(size, "size") <= PIECE) return this.#readPiece(offset, size);
     const left = Math.max((await this.size()) - offset, 0);
     const all = Math.min(size ?? left, left);
     if (all > BUFFER_MAX)
       throw new RangeError(`${this.path} has ${all} bytes, more than a Buffer holds: read it in parts or as a stream`);
     return this.#readAll(offset, Buffer.allocUnsafeSlow(all));
+  }
+  async #readPiece(offset, size) {
+    const { data, value } = await this.#call("fileRead", { offset, size });
+    if (value > 0 && value < size && !this.closed) await this.size(); // fails if the end is in doubt
+    return data ?? Buffer.alloc(0);
   }
   async #readAll(offset, to) {
     let begun = 0;
@@ -108,6 +108,8 @@ export class File {
   async write(data, offset = undefined) {
     const from = bytesOf(data);
     if (offset !== undefined) sizeOf(offset, "offset");
+    if (offset !== undefined && appends(this.flags))
+      throw new TypeError(`${this.path} is open for appending, so a write cannot have an offset`);
     this.#checkOpen();
     const before = this.#next;
     let resolve;
@@ -120,11 +122,9 @@ export class File {
     this.#running.begin(); // close() waits for all parts
     try {
       if (at !== undefined && this.#truncating) await this.#truncating;
-      at ??= (await before) ?? (await call("fileSize", this.#handle)).value;
-      for (let begun = 0; begun < from.length; begun += PIECE) {
-        const part = from.subarray(begun, begun + PIECE);
-        await call("fileWrite", this.#handle, { offset: at + begun, from: part, size: part.length });
-      }
+      at ??= await before;
+      if (appends(this.flags)) await call("fileAppend", this.#handle, { from, size: from.length });
+      else await this.#writeAt(at, from);
       goOn(at + from.length);
       return from.length;
     } catch (error) {
@@ -132,6 +132,12 @@ export class File {
       throw error;
     } finally {
       this.#running.end();
+    }
+  }
+  async #writeAt(offset, from) {
+    for (let begun = 0; begun < from.length; begun += PIECE) {
+      const part = from.subarray(begun, begun + PIECE);
+      await call("fileWrite", this.#handle, { offset: offset + begun, from: part, size: part.length });
     }
   }
 
@@ -142,10 +148,10 @@ export class File {
     const { entries } = await this.#afterWrites("fileStat");
     return { ...entries[0], name: this.path.slice(this.path.lastIndexOf("/") + 1) };
   }
-  // As in node:fs, the position of write() stays where it is, except that flag "a" continues at the new end.
+  // As in node:fs, the position of write() stays where it is.
   async truncate(size = 0) {
     const truncated = this.#afterWrites("fileTruncate", { offset: sizeOf(size, "size") });
-    const before = this.flags.startsWith("a") ? undefined : this.#next;
+    const before = this.#next;
     const next = () => before;
     this.#next = this.#truncating = truncated.then(next, next);
     await truncated;
@@ -170,12 +176,14 @@ export class File {
   }
   async #end(what) {
     forgotten.unregister(this);
-    unclosed.delete(this.#replacement);
+    unclosed.delete(this);
     await this.#running.over();
     await call(what, this.#handle);
   }
   // An exception may have left the file incomplete, so with flag "w" only an explicit close() publishes it.
   [Symbol.asyncDispose ?? Symbol.for("nodejs.asyncDispose")]() {
-    return replaces(this.flags) ? this.drop() : this.close();
+    if (!replaces(this.flags) || this.closed) return this.close();
+    process.emitWarning(`${this.path} was not stored, because its block has ended without close()`);
+    return this.drop();
   }
 }

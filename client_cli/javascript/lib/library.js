@@ -10,7 +10,7 @@ import { decodeName, encodeName } from "./names.js";
 import { layoutOf, pack } from "./packing.js";
 import { WorkerPoll } from "./worker_poll.js";
 
-const NAME = "libgfs.so.0";
+const NAME = "libgfs.so.1";
 
 // gfs_function
 export const CALLS = {
@@ -42,6 +42,7 @@ export const CALLS = {
   againAfter: 50,
   fileStat: 60,
   fileTruncate: 61,
+  fileAppend: 62,
   statFollow: 70,
   mkdirNew: 71,
   rmdir: 72,
@@ -75,7 +76,7 @@ export const CALLS = {
 export const FLAGS = {
   ...{ noFollow: 1, noReplace: 2, parents: 4, update: 8, delete: 16 },
   ...{ toEnd: 32, waitForFile: 64, reportOutages: 128, reportUnframed: 256 },
-  ...{ ignoreCase: 512, remove: 1024, content: 2048, live: 4096 },
+  ...{ ignoreCase: 512, remove: 1024, content: 2048, live: 4096, incomplete: 1 << 16 },
 };
 
 // The structs that calls take in `from`.
@@ -118,7 +119,7 @@ const OPTIONS = layoutOf({
 });
 
 // The byte offsets of the struct fields.
-const INFO = { inode: 0, size: 8, mtime: 16, mode: 24, uid: 32, gid: 40, type: 48, replicas: 52, bytes: 120 };
+const INFO = { inode: 0, size: 8, mtime: 16, mode: 24, uid: 32, gid: 40, type: 48, replicas: 52, begin: 56, bytes: 120 };
 const ENTRY = { name: 0, info: 8, bytes: 128 };
 const RESULT = { id: 0, value: 8, opened: 16, data: 24, entries: 32, count: 40, bytes: 112 };
 const MESSAGE = {
@@ -169,14 +170,16 @@ function load() {
       callsCancel: gfs.func("gfs_calls_cancel", "void", [pointer, "uint64_t"]),
       callsNext: gfs.func("gfs_calls_next", "int", [pointer, pointer]),
       callsFd: gfs.func("gfs_calls_fd", "int", [pointer]),
-      hasReadGap: gfs.func("gfs_file_has_read_gap", "int", [pointer]),
+      fileBegin: gfs.func("gfs_file_begin", "int64_t", [pointer]),
+      fileWrite: gfs.func("gfs_file_write", "int64_t", [pointer, "uint64_t", pointer, "size_t"]),
+      storeAtExit: gfs.func("gfs_file_store_at_exit", "int", [pointer, "int"]),
       next: gfs.func("gfs_next", "int", [pointer, pointer, "int"]),
       stop: gfs.func("gfs_stop", "void", [pointer]),
       fd: gfs.func("gfs_fd", "int", [pointer]),
     };
   } catch (cause) {
     throw new Error(
-      `the library of gfs, ${name}, cannot be used: ${cause.message}. Install the Debian package gfs, ` +
+      `the library of gfs, ${name}, cannot be used: ${cause.message}. Install the Debian package gfs of the same version, ` +
         `or name the file in GFS_LIBRARY (${NAME} in build/*/lib of a source tree)`,
       { cause },
     );
@@ -245,6 +248,7 @@ function infoAt(struct, at) {
   return {
     type: TYPES[info.readUInt32LE(INFO.type)] ?? "unknown",
     size: numberAt(info, INFO.size, "the size of a file"),
+    begin: numberAt(info, INFO.begin, "the first offset of a file"),
     mtimeMs,
     mtime: new Date(mtimeMs),
     mode: given(INFO.mode),
@@ -348,6 +352,9 @@ const NONE = { path: null, other: null, offset: 0, from: null, size: 0, how: 0, 
 export class Running {
   #count = 0;
   #idle = [];
+  get idle() {
+    return this.#count === 0;
+  }
   begin() {
     ++this.#count;
   }
@@ -405,12 +412,13 @@ export function takeMessage(stream) {
   const what = WHAT[message.readInt32LE(MESSAGE.what)];
   const id = numberAt(message, MESSAGE.id, "the id of a message");
   const data = copied(message.readBigUInt64LE(MESSAGE.data), Number(message.readBigUInt64LE(MESSAGE.size)));
+  const time = new Date(Number(message.readBigInt64LE(MESSAGE.time)));
   const fields =
     what === "event"
       ? {
           kind: textAt(message, MESSAGE.kind),
           path: textAt(message, MESSAGE.path),
-          time: new Date(Number(message.readBigInt64LE(MESSAGE.time))),
+          time,
           position: textAt(message, MESSAGE.position),
           fields: eventFieldsOf(data),
         }
@@ -420,7 +428,7 @@ export function takeMessage(stream) {
           after: numberAt(message, MESSAGE.after, "the offset after a record"),
           missed: numberAt(message, MESSAGE.missed, "the number of missed bytes"),
           tries: message.readUInt32LE(MESSAGE.tries),
-          ...(id === 0 ? {} : { id: textAt(message, MESSAGE.position) }),
+          ...(id === 0 ? {} : { id: textAt(message, MESSAGE.position), since: time }),
         };
   const path = what === "record" && id !== 0 ? textAt(message, MESSAGE.path) : "";
   if (path !== "") fields.path = path;

@@ -2,7 +2,7 @@
 import { Readable, Writable } from "node:stream";
 
 import { flagOf, optionsOf, sizeOf } from "./arguments.js";
-import { howOf, replaces } from "./file.js";
+import { appends, replaces, unclosed } from "./file.js";
 
 const PIECE = 1 << 20;
 const AHEAD = 4; // pieces to read ahead
@@ -12,37 +12,44 @@ export class FileReadStream extends Readable {
   #file;
   #next;
   #end;
-  #gapless;
+  #incomplete;
+  #ended = false;
+  #depth = 1; // pieces to read at a time
   #ahead = []; // promises, in order
 
   constructor(client, path, given) {
-    const known = ["start", "end", "gapless", "encoding", "highWaterMark", "signal"];
-    const { start, end, gapless, ...options } = optionsOf(given, known);
+    const known = ["start", "end", "incomplete", "encoding", "highWaterMark", "signal"];
+    const { start, end, incomplete, ...options } = optionsOf(given, known);
     super({ highWaterMark: PIECE, ...options });
     this.#client = client;
     this.path = path;
-    this.#next = start === undefined ? 0 : sizeOf(start, "start");
+    this.#next = start === undefined ? undefined : sizeOf(start, "start");
     this.#end = end === undefined || end === Infinity ? Infinity : sizeOf(end, "end") + 1;
-    this.#gapless = flagOf(gapless ?? (start === undefined && this.#end === Infinity), "gapless");
+    this.#incomplete = flagOf(incomplete, "incomplete");
   }
 
   _construct(done) {
     const opened = (file) => {
       this.#file = file;
+      this.#next ??= file.begin;
       done();
     };
-    this.#client.open(this.path, "r", { gapless: this.#gapless }).then(opened, done);
+    this.#client.open(this.path, "r", { incomplete: this.#incomplete }).then(opened, done);
   }
   _read() {
-    while (this.#ahead.length < AHEAD && this.#next < this.#end) {
+    while (this.#ahead.length < this.#depth && this.#next < this.#end && !this.#ended) {
       const size = Math.min(PIECE, this.#end - this.#next);
       const piece = this.#file.read(this.#next, size);
       piece.catch(() => {}); // the error is reported when the piece is consumed
       this.#ahead.push(piece);
       this.#next += size;
     }
-    const first = this.#ahead.shift() ?? Promise.resolve([]);
-    const read = (piece) => this.push(piece.length > 0 ? piece : null);
+    const first = (!this.#ended && this.#ahead.shift()) || Promise.resolve([]);
+    const read = (piece) => {
+      this.#ended = piece.length < PIECE; // the file may have grown since, and the next piece would leave a hole
+      this.#depth = AHEAD;
+      this.push(piece.length > 0 ? piece : null);
+    };
     first.then(read, (error) => this.destroy(error));
   }
   _destroy(error, done) {
@@ -63,7 +70,7 @@ export class FileWriteStream extends Writable {
 
   constructor(client, path, given) {
     const { flags = "w", start, ...options } = optionsOf(given, ["flags", "start", "highWaterMark", "signal"]);
-    howOf(flags);
+    if (appends(flags) && start !== undefined) throw new TypeError("a stream that appends cannot have a start");
     super({ highWaterMark: PIECE, ...options, decodeStrings: true });
     this.#client = client;
     this.path = path;
@@ -74,16 +81,35 @@ export class FileWriteStream extends Writable {
   _construct(done) {
     const opened = (file) => {
       this.#file = file;
+      if (unclosed.has(file)) unclosed.set(file, () => this.#rest());
       done();
     };
     this.#client.open(this.path, this.#flags).then(opened, done);
   }
+  // pipe() and pipeline() wait for "finish", so their source has not delivered everything.
+  #rest() {
+    if (this.writableLength > 0 || this.listenerCount("finish") > 0) return null;
+    return { offset: this.#next ?? this.bytesWritten, data: this.#piece?.subarray(0, this.#used) ?? Buffer.alloc(0) };
+  }
   _write(chunk, _, done) {
     this.#add(chunk).then(() => done(), done);
   }
-  // Writes that have waited for an earlier one are sent together.
+  // Writes that have waited for an earlier one are sent together, in appends that are small enough to be atomic.
   _writev(chunks, done) {
-    this._write(Buffer.concat(chunks.map(({ chunk }) => chunk)), null, done);
+    const batches = [[]];
+    let size = 0;
+    for (const { chunk } of chunks) {
+      if (size > 0 && size + chunk.length > PIECE) {
+        batches.push([]);
+        size = 0;
+      }
+      batches.at(-1).push(chunk);
+      size += chunk.length;
+    }
+    const addAll = async () => {
+      for (const batch of batches) await this.#add(Buffer.concat(batch));
+    };
+    addAll().then(() => done(), done);
   }
   async #add(chunk) {
     if (!replaces(this.#flags)) return this.#send(chunk);

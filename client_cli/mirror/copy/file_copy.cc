@@ -44,7 +44,7 @@ Task<Copied> FileCopy::copy(Work& work) {
   client::VersionReader version(context_.source.filesystem(), source->info().path);
   co_await version.open_now({.inode = source->info().inode});
   // One of several writers has closed the file.
-  if (!open && context_.continuous() && client::is_being_rewritten(version.found().writes)) {
+  if (!open && context_.continuous() && client::is_about_to_change(version.found().writes)) {
     work.not_before = start + 1s;
     co_return Copied::later;
   }

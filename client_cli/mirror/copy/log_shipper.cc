@@ -25,19 +25,17 @@ constexpr Duration kSettleEvery = 3s;
 // A second mirror may extend the copy beyond the size at which the source was opened, so a mismatch is checked twice.
 Task<std::optional<bool>> LogShipper::open_source(std::optional<Entry> there, Doubt doubt) {
   for (int attempt = 0; attempt < 2; ++attempt) {
-    source_ = co_await context_.source.open(name_);
+    source_ = co_await open_log();
     if (!source_ || !source_->info().appends) co_return std::nullopt;
-    layout_ = co_await LogLayout::of(context_.target, *source_);
+    if (there && attempt == 0 && !context_.target.has_chunks())
+      co_await convert_old_copy(context_, staging_, *there, *source_);
     const auto compared = compared_.find(source_->info().inode);
     const std::uint64_t known = revision_ = compared == compared_.end() ? 0 : compared->second;
     revision_ = co_await read_revision();
     if (revision_ != known) doubt = Doubt::changed;
-    if (!there || co_await is_start_of(context_.target, name_, *source_, layout_, doubt != Doubt::none)) co_return true;
+    if (!there || co_await is_start_of(context_.target, name_, *source_, doubt != Doubt::none)) co_return true;
   }
-  const bool has_gaps = layout_.is_gapless() && there->size > source_->begin() &&
-                        co_await is_start_of(context_.target, name_, *source_, LogLayout(), true);
-  if (has_gaps) co_await remove_gaps(context_, staging_, *there, source_->begin(), layout_);
-  co_return has_gaps;
+  co_return false;
 }
 
 Task<std::uint64_t> LogShipper::read_revision() {
@@ -46,7 +44,7 @@ Task<std::uint64_t> LogShipper::read_revision() {
   const bus::MountLook ask{.inode = source_->info().inode};
   co_await version.open_now(ask, kUse);
   const bus::WriteState& writes = version.found().writes;
-  if (writes.revision != revision_ && client::is_being_rewritten(writes))
+  if (writes.revision != revision_ && client::is_about_to_change(writes))
     (void)co_await version.open(ask, kUse).outcome();
   co_return writes.revision;
 }
@@ -74,7 +72,7 @@ Task<Copied> LogShipper::copy(Doubt doubt, bool is_damaged) {
   sink_ = co_await target.open_log(name_);
   if (!exists && source_->info().mode != bus::Attributes::kKeep) co_await set_attributes();
   if (const std::uint64_t end = this->end(); end > source_->begin()) {
-    const std::uint64_t start = tail_start(end, context_.chunk_size());
+    const std::uint64_t start = tail_start(*source_, end);
     tail_ = (co_await source_->read(start, end - start)).str();
     const client::Written first = co_await source_->file().read_written(source_->begin());
     border_offset_ = first.offset;
@@ -149,17 +147,17 @@ Task<> LogShipper::poll() {
   if (repeated) co_await context_.executor.sleep_until(start + 1s);
 }
 
-// A cluster would turn a hole before a later chunk into a gap, which a mount does not show. It gets zeros instead.
+// A cluster would turn a hole before a later chunk into a gap, which would change the offsets. It gets zeros instead.
 Task<client::Written> LogShipper::read_next() {
   const std::uint64_t from = end(), chunk_size = context_.chunk_size();
   client::Written piece = co_await client::read_log(source_->file(), from);
   if (piece.bytes.empty() || piece.offset == 0 || piece.offset % chunk_size != 0) co_return piece;
-  layout_ = co_await LogLayout::of(context_.target, *source_);
   if (piece.offset == from || piece.missed > 0 || !context_.target.has_chunks()) co_return piece;
   const client::FileMap gaps = co_await source_->gaps();
   const std::uint64_t hole = gaps.locate(gaps.shown_size(from)).offset;
   if (hole >= piece.offset || hole < gaps.begin()) co_return piece;
-  co_return client::Written{hole, client::zeros(std::min(client::kFragmentMax, chunk_size - hole % chunk_size))};
+  co_return client::Written{hole, client::zeros(std::min(client::kFragmentMax, chunk_size - hole % chunk_size)), 0,
+                            gaps.gaps_before(hole)};
 }
 
 Task<bool> LogShipper::ship() {
@@ -170,7 +168,7 @@ Task<bool> LogShipper::ship() {
     if (piece.bytes.empty()) break;
     co_await check_source_has(end() - tail_.size(), tail_);
     co_await check_source_has(border_offset_, border_);
-    if (co_await read_revision() != revision_ || layout_.in_copy(piece.offset) < sink_->end())
+    if (co_await read_revision() != revision_ || piece.offset < end())
       co_await fail(Code::unavailable, "{} was rewritten while it was copied", context_.shown(name_));
     if (piece.missed > 0 && end() > 0) {
       context_.totals.missed += piece.missed;
@@ -178,8 +176,8 @@ Task<bool> LogShipper::ship() {
           fmt::format("up to {} bytes of {} expired before they were copied", piece.missed, context_.shown(name_)));
     }
     co_await context_.throttle.pay(Throttle::Traffic::logs, piece.bytes.size());
-    if (piece.offset % context_.chunk_size() == 0) tail_.clear();
-    co_await unless_sealed(sink_->append(layout_.in_copy(piece.offset), piece.bytes));
+    if (source_->map().locate(piece.offset).offset % context_.chunk_size() == 0) tail_.clear();
+    co_await unless_sealed(sink_->append(piece));
     tail_ += piece.bytes.view().substr(piece.bytes.size() - std::min(piece.bytes.size(), kLogTail));
     tail_.erase(0, tail_.size() - std::min(tail_.size(), kLogTail));
     border_offset_ = piece.offset;
@@ -221,7 +219,7 @@ Task<> LogShipper::unless_sealed(Task<> step) {
 }
 
 Task<bool> LogShipper::settle() {
-  std::unique_ptr<ClusterFile> now = co_await context_.source.open(name_);
+  std::unique_ptr<ClusterFile> now = co_await open_log();
   if (!now || now->info().inode != source_->info().inode || now->size() < end()) co_return false;
   source_ = std::move(now);
   for (bool more = true; more && end() < source_->size();) more = co_await ship();

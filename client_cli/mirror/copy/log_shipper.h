@@ -1,4 +1,4 @@
-// LogShipper: keeps the copy of one log up to date. LogLayout says where its bytes are.
+// LogShipper: keeps the copy of one log up to date. Its positions are those of positions_in() the target.
 //
 // The end of the copy is the only position. The copy is continued only while its first and last bytes are also in the source.
 // Otherwise the log was replaced or truncated: the old copy is set aside, and the log is copied from its start.
@@ -8,7 +8,8 @@
 
 #include <map>
 
-#include "client_cli/mirror/copy/log_layout.h"
+#include "client_cli/mirror/copy/log_comparison.h"
+#include "client_cli/mirror/copy/staging.h"
 
 namespace gfs::mirror {
 
@@ -35,8 +36,8 @@ class LogShipper {
   // Waits a moment for a writer that has begun a new revision.
   Task<std::uint64_t> read_revision();
   Task<> set_aside();
-  // The offset in the log at which the copy ends.
-  std::uint64_t end() const { return layout_.end_in_log(sink_->end()); }
+  Task<std::unique_ptr<ClusterFile>> open_log() { return context_.source.open(name_, positions_in(context_.target)); }
+  std::uint64_t end() const { return sink_->end(); }
   // Returns the next bytes for the copy.
   Task<client::Written> read_next();
   // Returns whether there was anything to ship.
@@ -56,7 +57,6 @@ class LogShipper {
   const std::string name_;
   std::unique_ptr<ClusterFile> source_;
   std::unique_ptr<transfer::LogSink> sink_;
-  LogLayout layout_;
   std::uint64_t revision_ = 0;
   std::string tail_;    // the last bytes of the copy
   std::string border_;  // a few bytes from the start of a record, which identify it even if the tail is only padding

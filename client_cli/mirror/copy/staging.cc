@@ -222,8 +222,11 @@ Task<bool> Staging::finds_damage(std::string name, const Work& work) {
 
 Task<> Staging::hash_all(std::string name) {
   const std::unique_ptr<Content> file = co_await context_.target.open(std::move(name), false);
-  for (std::uint64_t at = file->begin(); at < file->size(); at += context_.chunk_size())
-    (void)co_await file->hashes(at, std::min(context_.chunk_size(), file->size() - at));
+  for (std::uint64_t at = file->begin(); at < file->size();) {
+    const std::uint64_t size = std::min(file->rest_of_chunk(at, context_.chunk_size()), file->size() - at);
+    (void)co_await file->hashes(at, size);
+    at += size;
+  }
 }
 
 Task<> Staging::reuse(std::string from, std::string name, bool move) {

@@ -561,7 +561,8 @@ class FetchBack {
     }
     if (copy.written_ms == 0 && !copy.log && !is_reserved(name)) co_await history_.note_missing_order();
     copy.attributes.written_ms = history_.order().as_fetched(order_of(copy));
-    const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
+    auto opening = copy.log ? from_.read_log(copy.name) : from_.open(copy.name, false);
+    const std::unique_ptr<Content> content = co_await std::move(opening);
     if (!is_reserved(name)) warn_of_groups(name);
     if (!copy.log && !copy.incomplete && !copy.has_xattrs) {
       co_await copy_content(*content, *into_, {name, true, copy.attributes});
@@ -574,7 +575,7 @@ class FetchBack {
       co_await into_->replace(part, name, {.incomplete = copy.incomplete && !copy.log});
     }
     totals_.files += is_reserved(name) ? 0 : 1;
-    totals_.bytes += content->size() - content->begin();
+    totals_.bytes += copy.log ? copy.size - copy.begin : content->size();
   }
 
   Task<> write_log(ClusterFile& copy, std::string part) {
@@ -582,7 +583,7 @@ class FetchBack {
     while (true) {
       client::Written piece = co_await client::read_log(copy.file(), log->end());
       if (piece.bytes.empty()) break;
-      co_await log->append(piece.offset, std::move(piece.bytes));
+      co_await log->append(std::move(piece));
     }
     co_await log->sync();
   }

@@ -1,7 +1,7 @@
 #include "client_cli/mirror/fetch/version_choice.h"
 
 #include "base/mutant.h"
-#include "client_cli/mirror/copy/log_layout.h"
+#include "client_cli/mirror/migration/log_gaps.h"
 
 namespace gfs::mirror {
 
@@ -180,13 +180,18 @@ Task<VersionChoice::Rank> VersionChoice::rank(FileVersion copy, FileVersion pres
 // A prefix counts only for a file that may have been growing.
 Task<VersionChoice::Overlap> VersionChoice::overlap_of(Entry copy, Entry present, Origin origin, bool is_database) {
   if (copy.type == FileType::link) co_return Overlap::none;
-  const std::unique_ptr<ClusterFile> file = co_await source_.open(present.name);
-  if (!file) co_return Overlap::none;
-  const std::unique_ptr<Content> content = co_await from_.open(copy.name, false);
-  if (present.log && !is_database &&
-      co_await is_start_of(from_, copy.name, *file, co_await LogLayout::of(from_, *file), true)) {
-    const std::uint64_t synced = (co_await source_.filesystem().details(source_.path(present.name))).gapless_size;
-    co_return content->size() >= synced || file->size() > present.size ? Overlap::same : Overlap::copy_is_prefix;
+  auto opening = present.log ? from_.read_log(copy.name) : from_.open(copy.name, false);
+  const std::unique_ptr<Content> content = co_await std::move(opening);
+  Positions positions = positions_in(from_);
+  // No mirror has converted this copy yet.
+  if (present.log && !from_.has_chunks() && co_await has_padded_records(*content, source_.filesystem().chunk_size()))
+    positions = Positions::addresses;
+  const std::unique_ptr<ClusterFile> file = co_await source_.open(present.name, positions);
+  if (!file || (!from_.has_chunks() && content->begin() > file->begin())) co_return Overlap::none;
+  if (present.log && !is_database && co_await is_start_of(from_, copy.name, *file, true)) {
+    const bus::FileInfo info = co_await source_.filesystem().stat_at_master(source_.path(present.name));
+    const std::uint64_t synced = positions == Positions::offsets ? info.size : info.end_address();
+    co_return content->size() >= synced || file->size() > synced ? Overlap::same : Overlap::copy_is_prefix;
   }
   const std::uint64_t common = std::min(file->size(), content->size());
   const bool may_grow = common > 0 && (copy.log || copy.incomplete || present.log || origin == Origin::lost_log);

@@ -42,7 +42,7 @@ void for_each_field(Marker& marker, Visit visit) {
                                std::pair{"restored", &Marker::restored},
                                std::pair{"has_kept", &Marker::has_kept},
                                std::pair{"emptied_ms", &Marker::emptied_ms},
-                               std::pair{"gapless", &Marker::gapless},
+                               std::pair{"has_offsets", &Marker::has_offsets},
                                std::pair{"process", &Marker::process},
                                std::pair{"name", &Marker::name},
                                std::pair{"reports_ms", &Marker::reports_ms}};
@@ -75,7 +75,7 @@ Task<> MarkerFile::read() {
   int version = 0;
   std::string allowed;
   read_field(json, "v", version);
-  marker.gapless = false;
+  marker.has_offsets = false;
   for_each_field(marker, [&json](const char* name, auto& value) { read_field(json, name, value); });
   read_field(json, "allowed", allowed);
   marker.allowed = bus::parse_event_position(allowed).value_or(bus::EventPosition());

@@ -21,7 +21,7 @@ struct Marker {
   bool has_kept = false;       // versions have been kept during the hold
   bus::EventPosition allowed;  // removals that were caused up to this position are confirmed
   WallMs emptied_ms = 0;       // when most files were found emptied; 0: never, or an operator has seen it
-  bool gapless = true;         // logs without records have lost the gaps that 0.4.0 copied to a disk
+  bool has_offsets = true;     // a scan has been demanded that converts old copies of logs (migration/log_gaps.h)
   std::uint64_t process = 0;   // counts the processes that have used the target; only the latest may change it
   std::string name = {};       // of that process's mirror
   WallMs reports_ms = 0;       // the longest pause between its reports

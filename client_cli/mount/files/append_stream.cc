@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/log.h"
 #include "base/probe.h"
 
 namespace gfs::mount {
@@ -16,9 +17,19 @@ constexpr Duration kSplitWait = 500ms;
 
 }  // namespace
 
+Task<> AppendStream::check_kind() {
+  const InodeRecord& record = view_.record();
+  const bool takes_any = record.append_kind == bus::AppendKind::unknown && record.chunks == 0;
+  if (is_raw_ || takes_any || record.append_kind == bus::AppendKind::raw) co_return;
+  Result<std::int64_t> located = co_await locate().outcome();
+  if (located) co_return;
+  if (located.error().code == Code::invalid_argument) log::warn("append_refused", {{"why", located.error().message}});
+  co_await fail(std::move(located));
+}
+
 void AppendStream::add(std::string bytes, std::optional<ThreadId> split_by) {
   if (bytes.empty()) return;
-  end_ = std::max(end_, idle() ? view_.size() : 0) + bytes.size();
+  end_ = std::max(end_, view_.size()) + bytes.size();
   added_ += bytes.size();
   const std::uint64_t record_max = std::min(kRecordBytesMax, services_.connection.chunk_size() / 4);
   // A first part begins a record, so that the writes before it need not wait, and the rest fits.
@@ -70,15 +81,22 @@ void AppendStream::pump() {
   });
 }
 
-Task<> AppendStream::send(Bytes record) {
+Task<std::int64_t> AppendStream::locate() {
   Connection& connection = services_.connection;
   if (!appender_) {
     const client::AppendOptions options{.client = services_.writer};
     appender_ = std::make_shared<client::FileAppender>(connection.context, connection.writer, view_.info(), options);
     appender_->rule_out_replays();
   }
-  const auto locate = [this] { return appender_->now_ms(); };
-  const std::int64_t asked_ms = co_await connection.persist<std::int64_t>(locate);
+  const auto attempt = [appender = appender_] { return appender->now_ms(); };
+  const std::int64_t now_ms = co_await connection.persist<std::int64_t>(attempt);
+  is_raw_ = true;
+  co_return now_ms;
+}
+
+Task<> AppendStream::send(Bytes record) {
+  Connection& connection = services_.connection;
+  const std::int64_t asked_ms = co_await locate();
   const std::uint64_t sequence = ++services_.last_sequence;
   if (done_ + record.size() == sync_at_) appender_->expect_sync_after(sequence);
   // Asking for the map of gaps now saves a round trip after the append.
@@ -94,13 +112,14 @@ Task<> AppendStream::send(Bytes record) {
   };
   const client::Appended landed = co_await connection.persist<client::Appended>(attempt);
   co_await ahead.idle();
-  view_.note_landed(landed.offset);
+  view_.note_landed(landed.address);
   // The record may have sealed a chunk, or moved the file out of its pack.
-  const bool known = view_.record().appends && landed.offset / connection.chunk_size() < view_.record().chunks;
+  const bool known = view_.record().appends && landed.address / connection.chunk_size() < view_.record().chunks;
   Task<> updated = known ? update_view() : view_.refresh();
   co_await std::move(updated);
   mapped_chunks_ = view_.record().chunks;
-  const std::uint64_t end = view_.map().shown_size(landed.offset + record.size()) + bytes() - record.size();
+  // The waiting records follow everything that the file is known to have.
+  const std::uint64_t end = std::max(landed.offset + record.size(), view_.size()) + bytes() - record.size();
   // Another client's records came first, so the size that the kernel has may lie inside this one.
   if (std::exchange(end_, end) != end) services_.kernel.invalidate_attributes(services_.nodes.id_of(view_.inode()));
   view_.note_write();

@@ -24,13 +24,15 @@ class AppendStream {
   AppendStream(Services& services, FileView& view, std::function<void(Result<>)> ended)
       : services_(services), view_(view), ended_(std::move(ended)) {}
 
+  // invalid_argument: the file holds records. A write must fail for that reason, because shells ignore errors of close().
+  Task<> check_kind();
   // `split_by`: these bytes may be only the first part of a write of that thread, so they wait a moment for the rest.
   void add(std::string bytes, std::optional<ThreadId> split_by = {});
   // The thread is making another call, so its write has ended. Without a thread, all writes have ended.
   void end_write(std::optional<ThreadId> thread = {});
   // Waits until the writes that were added before have landed or failed.
   Task<> drain();
-  // The same, and forces them to disk. `report` must then tell the master the file's size, which counts the gaps. It
+  // The same, and forces them to disk. `report` must then tell the master the address of the file's end. It
   // gets 0 if they were all truncated away.
   using Report = std::function<Task<>(std::uint64_t size)>;
   Task<> sync(Report report);
@@ -49,6 +51,8 @@ class AppendStream {
  private:
   // Starts the next record if it is due.
   void pump();
+  // Locates the end of the file, and returns the master's time.
+  Task<std::int64_t> locate();
   Task<> send(Bytes record);
   Task<> force(Report report);
   // Updates the map of gaps, unless the file has only grown by these records, within its last chunk.
@@ -68,6 +72,7 @@ class AppendStream {
   std::uint64_t mapped_chunks_ = 0;            // of the file, when the last record landed
   std::optional<ContentVersion> own_version_;  // which the last sync has led to
   bool sending_ = false, lingering_ = false;
+  bool is_raw_ = false;               // the master has accepted this kind of appends
   std::optional<ThreadId> split_by_;  // of the last record
   std::optional<ScopedTimer> linger_, split_wait_;
   WaitList<> progress_;

@@ -136,6 +136,7 @@ Task<> File::write(std::uint64_t offset, std::string bytes) {
 
 Task<> File::append(std::string bytes, std::optional<ThreadId> split_by) {
   if (!dirty_.empty() || chunks_.sent_end() > 0) co_await commit(Commit::all);
+  co_await appends_.check_kind();
   co_await wait_for_room();
   packed_.note_chunks();
   only_created_ = false;

@@ -16,6 +16,8 @@ bool is_exclusive(const LockTable& table) { return std::ranges::any_of(table.loc
 }  // namespace
 
 Task<> FileLocks::set(HandleId handle, LockRequest request) {
+  if (services_.session.is_reader() && request.lock.exclusive && !request.unlock && !is_local())
+    co_await fail(Code::read_only, "a reader's key can only take shared locks");
   const auto converts = [&] { return request.lock.flock && held_.has_owner(request.owner); };
   // Asking first saves a log entry for each attempt that would fail.
   const bool asks_first =
@@ -70,8 +72,7 @@ Task<FileLocks::Attempt> FileLocks::attempt(HandleId handle, LockRequest request
   const InodeId inode = file_.view().inode();
   const Result<> published = co_await publish(for_master(next), !services_.session.is_contended(inode)).outcome();
   if (!published && published.error().code == Code::conflict) co_return Attempt::held_elsewhere;
-  local_ = !published && published.error().code == Code::read_only;
-  if (!local_) co_await Result<>(published);
+  co_await Result<>(published);
   const Result<> dropped = co_await drop_caches(request.thread).outcome();
   const bool keeps = dropped && !caller.expired();
   co_await adopt(keeps ? std::move(next) : held_);
@@ -85,9 +86,14 @@ bool FileLocks::attaches_to_wal(const bus::FileLock& lock) const {
 }
 
 // Two kernels do not share their mapped pages, so connections on two mounts would overwrite each other's commits.
+// Readers cannot commit, so they only have to keep writers out.
+bool FileLocks::excludes_mounts(const bus::FileLock& lock) const {
+  return lock.exclusive || (attaches_to_wal(lock) && !services_.session.is_reader());
+}
+
 std::vector<bus::FileLock> FileLocks::for_master(const LockTable& table) const {
   std::vector<bus::FileLock> locks = table.locks();
-  for (bus::FileLock& lock : locks) lock.exclusive = lock.exclusive || attaches_to_wal(lock);
+  for (bus::FileLock& lock : locks) lock.exclusive = excludes_mounts(lock);
   return locks;
 }
 
@@ -149,7 +155,7 @@ Task<> FileLocks::drop_caches(ThreadId holder) {
 
 Task<std::optional<LockConflict>> FileLocks::await_others(LockRequest request) {
   co_await services_.session.open();
-  request.lock.exclusive = request.lock.exclusive || attaches_to_wal(request.lock);
+  request.lock.exclusive = excludes_mounts(request.lock);
   while (true) {
     bus::MountAwaitLock ask{services_.session.holder().mount, file_.view().inode(), request.lock, request.blocking,
                             static_cast<std::uint32_t>(to_ms(kAwaitTime))};
@@ -164,9 +170,7 @@ Task<std::optional<LockConflict>> FileLocks::test(LockRequest request) {
   co_await wait_for_lease();
   if (const std::optional<LockConflict> here = held_.conflict(request); here || token_ || is_local()) co_return here;
   request.blocking = false;
-  Result<std::optional<LockConflict>> found = co_await await_others(request).outcome();
-  if (!found && found.error().code == Code::read_only) co_return std::nullopt;
-  co_return std::move(found);
+  co_return co_await await_others(request);
 }
 
 Task<> FileLocks::release(HandleId handle) { return detached(group_, release_in_turn(handle)); }

@@ -45,6 +45,7 @@ class FileLocks {
   Task<> wait_for_lease();
   Task<> commit_writes();
   bool attaches_to_wal(const bus::FileLock& lock) const;
+  bool excludes_mounts(const bus::FileLock& lock) const;
   // Returns the locks that other mounts must respect.
   std::vector<bus::FileLock> for_master(const LockTable& table) const;
   // Makes `next` the table. The master must already have granted all of it.
@@ -54,8 +55,8 @@ class FileLocks {
 
   // Waits for other mounts. Returns the lock that stays in the way, if the request is not blocking.
   Task<std::optional<LockConflict>> await_others(LockRequest request);
-  // Whether locks hold only on this mount, because it cannot have a session or the file cannot change.
-  bool is_local() const { return local_ || file_.view().record().read_only; }
+  // Whether locks hold only on this mount, because the file cannot change.
+  bool is_local() const { return file_.view().record().read_only; }
 
   // Set once.
   Services& services_;
@@ -65,7 +66,7 @@ class FileLocks {
   // State.
   LockTable held_;
   std::vector<bus::FileLock> published_;
-  bool token_ = false, local_ = false;
+  bool token_ = false;
   std::optional<std::uint64_t> exclusive_from_;  // Services::writes, at the first exclusive lock since commit_writes()
   Semaphore turn_{1};
   WaitList<> released_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client_cli/client/cluster/fragments.h"
+#include "client_cli/client/whole/version_rules.h"
 
 namespace gfs::mount {
 
@@ -37,6 +38,7 @@ Task<> FileView::refresh() {
     bus::MountLook ask{.inode = inode_, .wants = bus::MountLook::kGaps | bus::MountLook::kLayout};
     Result<bus::MountLook::Reply> reply = co_await services_.connection.ask(std::move(ask)).outcome();
     if (!reply) co_await fail(as_stale(std::move(reply).error()));
+    if (reply->more_gaps) co_await client::complete_gaps(&services_.connection.context, &*reply);
     adopt(*reply);
   } while (record().appends && mapped_ != ContentVersion::of(record()));
 }
@@ -47,7 +49,7 @@ void FileView::adopt(const bus::MountLook::Reply& reply) {
   const ContentVersion version = ContentVersion::of(reply.record);
   if (version != ContentVersion::of(record())) return forget_layouts();
   if (mapped_ != version) {
-    map_ = FileMap(services_.connection.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
+    map_ = client::map_of(services_.connection.chunk_size(), reply);
     mapped_ = version;
     forget_layouts();
   }
@@ -70,10 +72,7 @@ Task<> FileView::measure(std::uint64_t known) {
   if (!may_grow_unseen() || connection.now() < measure_due_) co_return;
   const std::uint64_t truncations = truncations_;
   const Instant due = connection.now() + kMeasuredTime;
-  const auto attempt = [&] {
-    return connection.reader.find_end(inode_, info().path, record().chunks, client::ChunkReader::For::stat,
-                                      connection.context.deadline());
-  };
+  const auto attempt = [this] { return find_end(); };
   const auto stored = co_await connection.persist<client::ChunkReader::End>(attempt).outcome();
   if (!stored) co_await fail(as_stale(stored.error()));
   if (stored->size > record().chunks * connection.chunk_size()) co_await refresh();  // there may be a new gap
@@ -85,6 +84,22 @@ Task<> FileView::measure(std::uint64_t known) {
   forget_layouts();
 }
 
+Task<client::ChunkReader::End> FileView::find_end() {
+  using For = client::ChunkReader::For;
+  Connection& connection = services_.connection;
+  const std::string path = info().path;
+  client::ChunkReader::End end =
+      co_await connection.reader.find_end(inode_, path, record().chunks, For::stat, connection.context.deadline());
+  if (!end.in_doubt || end.lost) co_return end;
+  const bus::MountLook ask{.inode = inode_, .wants = bus::MountLook::kWriteState};
+  const bus::MountLook::Reply now = co_await connection.ask_once(ask);
+  if (!client::may_have_unsynced_end(now)) co_return end;
+  end =
+      co_await connection.reader.find_end(inode_, path, now.record.chunks, For::reading, connection.context.deadline());
+  if (end.in_doubt && !end.lost) co_await fail(client::unknown_end_error(path, false));
+  co_return end;
+}
+
 Task<bool> FileView::confirm_size(std::uint64_t known) {
   if (!may_grow_unseen() || !is_fresh()) co_return false;
   Connection& connection = services_.connection;
@@ -94,7 +109,7 @@ Task<bool> FileView::confirm_size(std::uint64_t known) {
   if (end - begin < connection.chunk_size()) {
     const Result<client::ReadResult> more =
         co_await connection.reader.read_committed(last, end - begin, 1, due).outcome();
-    if (!more || !more->bytes.empty() || more->sealed) co_return false;
+    if (!more || !more->bytes.empty() || more->sealed || more->in_doubt) co_return false;
   }
   measure_due_ = due;
   co_return true;
@@ -134,8 +149,7 @@ Task<Bytes> FileView::read(std::uint64_t offset, std::uint64_t size) {
 
 Task<std::uint64_t> FileView::seek(std::uint64_t offset, bool hole, std::uint64_t end) {
   const auto limit = [&] { return std::min(end, size()); };
-  if (const std::uint64_t retained = map_.shown_size(map_.begin()); offset < retained)
-    co_return hole ? offset : retained;
+  // The expired start of a log is not a hole: cp and tar would put zeros in its place.
   if (record().appends || record().pack.value != 0) co_return hole ? limit() : offset;
   while (offset < limit()) {
     const auto data = co_await find_data(offset);
@@ -154,10 +168,14 @@ Task<std::optional<client::ChunkReader::Extent>> FileView::find_data(std::uint64
 
 Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
   Connection& connection = services_.connection;
-  const FileMap::Run run = map_.locate(offset);
+  const FileMap::Run run = map_.locate(offset + hidden_bytes(record()));
   const std::uint64_t in_chunk = run.offset % connection.chunk_size();
   size = std::min({size, run.size, connection.chunk_size() - in_chunk, client::kFragmentMax});
-  if (run.offset < map_.begin()) co_return client::zeros(size);
+  if (run.offset < map_.begin()) {
+    co_await fail(Code::not_kept,
+                  "retention has deleted the bytes before offset {}; read from there, or from a snapshot",
+                  map_.shown_size(map_.begin()));
+  }
   const client::ChunkAt at{inode_, static_cast<std::uint32_t>(run.offset / connection.chunk_size()),
                            services_.nodes.describe(node_.id)};
   client::LayoutCache& layouts = connection.context.layouts;
@@ -169,7 +187,6 @@ Task<Bytes> FileView::read_some(std::uint64_t offset, std::uint64_t size) {
   const auto attempt = [&] { return connection.reader.read_filled(at, in_chunk, size, connection.context.deadline()); };
   auto bytes = co_await connection.persist<client::ReadResult>(attempt).outcome();
   if (bytes) co_return std::move(bytes->bytes);
-  if (bytes.error().code == Code::not_kept) co_return client::zeros(size);
   co_return fail(as_stale(std::move(bytes).error()));
 }
 

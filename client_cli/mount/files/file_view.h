@@ -1,4 +1,5 @@
-// FileView: an open file as the cluster has it, without what this mount has not sent yet. Offsets skip the gaps.
+// FileView: an open file as the cluster has it, without what this mount has not sent yet. The map translates
+// its offsets to the addresses of the cluster.
 //
 // Owned by File; one thread.
 #pragma once
@@ -8,6 +9,7 @@
 
 #include "client_cli/client/io/file_map.h"
 #include "client_cli/mount/files/services.h"
+#include "client_cli/mount/status.h"
 
 namespace gfs::mount {
 
@@ -22,9 +24,9 @@ class FileView {
   InodeId inode() const { return inode_; }
   const InodeRecord& record() const { return node_.record; }
   const FileMap& map() const { return map_; }
-  std::uint64_t size() const { return std::max(record().size, measured_size_); }
+  std::uint64_t size() const { return std::max(without_hidden(record().size, record()), measured_size_); }
   // The bytes that take no space, as far as is known.
-  std::uint64_t holes() const { return std::max(record().holes, measured_hole_); }
+  std::uint64_t holes() const { return std::max(without_hidden(record().holes, record()), measured_hole_); }
   // Adds the holes within chunks to the node, once for each version. Programs look for holes only if stat() shows some.
   Task<> count_holes();
   // For the client library, which uses the path in error texts.
@@ -32,7 +34,7 @@ class FileView {
   // Rises whenever bytes that were read before may be outdated.
   std::uint64_t generation() const { return generation_; }
   void note_write() { ++generation_; }
-  // This mount's bytes have arrived at this offset of the cluster.
+  // This mount's bytes have arrived at this address.
   void note_landed(std::uint64_t stored) {
     landed_.insert(stored / services_.connection.chunk_size());
     written_here_ = true;
@@ -48,7 +50,7 @@ class FileView {
   void forget_layouts();
 
   // The master learns of another client's unsynced bytes only after up to a minute. measure() asks the last chunk, if
-  // the file may have such bytes and the previous answer is older than a second.
+  // the file may have such bytes and the previous answer is older than a second. It waits while they are unavailable.
   bool may_grow_unseen() const { return record().chunks > 0 && record().pack.value == 0 && !record().read_only; }
   // It ignores an answer of up to `known`, so that this mount's own writes do not cost it the cached layouts.
   Task<> measure(std::uint64_t known = 0);
@@ -63,13 +65,13 @@ class FileView {
   // The file may have been truncated.
   void forget_size();
 
-  // `size` bytes, or fewer if the file ends before; holes and expired bytes are zeros.
+  // `size` bytes, or fewer if the file ends before; holes are zeros. not_kept: retention has deleted some of them.
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
 
   // As lseek() with SEEK_HOLE or SEEK_DATA, for an offset within the file. Returns `end` or size(), whichever is less,
   // if there is none before.
   Task<std::uint64_t> seek(std::uint64_t offset, bool hole, std::uint64_t end = UINT64_MAX);
-  // As ChunkReader::find_data(), in the cluster's offsets.
+  // As ChunkReader::find_data(), in addresses.
   Task<std::optional<client::ChunkReader::Extent>> find_data(std::uint64_t stored);
 
  private:
@@ -82,6 +84,8 @@ class FileView {
   };
 
   Placement placement() const;
+  // unavailable: acknowledged bytes may follow the end that is known.
+  Task<client::ChunkReader::End> find_end();
   // Reads at most `size` bytes, up to a gap or the end of a chunk.
   Task<Bytes> read_some(std::uint64_t offset, std::uint64_t size);
 

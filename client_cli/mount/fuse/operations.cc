@@ -196,7 +196,7 @@ fuse_file_info file_of(fuse_req_t req, const Opened& opened, int flags) {
   file.fh = opened.handle;
   file.keep_cache = opened.keep_pages ? 1 : 0;
   // Through the page cache, the kernel would split an append at a page boundary.
-  file.direct_io = opens_for_writing(flags) && (flags & O_APPEND) != 0 ? 1 : 0;
+  file.direct_io = opened.is_direct || (opens_for_writing(flags) && (flags & O_APPEND) != 0) ? 1 : 0;
   if (file.direct_io != 0) target_of(req).direct.insert(file.fh);
   if ((flags & O_DSYNC) != 0) target_of(req).syncing.insert(file.fh);
   return file;

@@ -101,11 +101,13 @@ class AsyncClient(Connection, Operations):
 
     # ---- File contents
 
-    async def read(self, path: Path, offset: int | None = None, size: int | None = None) -> bytes:
-        """Read up to `size` bytes, or by default to the end of the file. Without `offset`, return the bytes that a
-        mount shows. With an offset, even 0, the gaps of an appended file count, and read as zeros."""
-        async with self.open(path, gapless=offset is None) as file:
-            await file.seek(0 if offset is None else offset)
+    async def read(self, path: Path, offset: int | None = None, size: int | None = None, *,
+                   incomplete: bool = False) -> bytes:
+        """Read up to `size` bytes, or by default to the end of the file. Without `offset`, start at the first byte that
+        retention has kept. See Client.open() for `incomplete`."""
+        async with self.open(path, incomplete=incomplete) as file:
+            if offset is not None:
+                await file.seek(offset)
             return await file.read(None if size is None else number_of(size, "size"))
 
     async def write(self, path: Path, data: "ReadableBuffer", offset: int | None = None) -> int:
@@ -123,9 +125,9 @@ class AsyncClient(Connection, Operations):
         async with self.open(path, "wb") as file:
             return await file.write(data)
 
-    def open(self, path: Path, mode: str = "rb", *, gapless: bool | None = None) -> Opening[AsyncFile]:
+    def open(self, path: Path, mode: str = "rb", *, incomplete: bool = False) -> Opening[AsyncFile]:
         """Open a binary file, with `await` or `async with`. See Client.open() for the arguments."""
-        name, found = path_of(path), modes.mode_of(mode, gapless)
+        name, found = path_of(path), modes.mode_of(mode, incomplete)
         if not found.binary:
             raise ValueError(f"asynchronous files are binary: use the mode {mode.replace('t', '') + 'b'!r}")
 
@@ -134,7 +136,7 @@ class AsyncClient(Connection, Operations):
 
         async def open() -> AsyncFile:
             file = AsyncFile(await self._run(Request(Function.FILE_OPEN, handle_of, name, how=found.how)), name, found)
-            if found.appends:
+            if found.how == modes.APPEND:
                 await file.seek(0, os.SEEK_END)
             return file
 

@@ -8,12 +8,12 @@ from types import TracebackType
 from typing import TYPE_CHECKING
 
 from .arguments import bytes_of, number_of, text_of
-from .calls import Handle
+from .calls import Handle, call
 from .completions import AsyncHandle, Request, data_of, nothing, value_of
-from .files import PIECE, warn_of_gap
+from .files import PIECE, begin_of, warn_of_exit
 from .info import Info, info_of
-from .library import Function
-from .modes import REPLACE, Mode
+from .library import Function, functions
+from .modes import APPEND, REPLACE, Mode
 
 if TYPE_CHECKING:
     from _typeshed import ReadableBuffer
@@ -23,7 +23,7 @@ class AsyncFile:
     """A binary file whose methods are coroutines. It has no buffer, so write() returns when the servers have the data.
 
     In mode "wb", the new file appears when close() is awaited. It is discarded if its `async with` block raises an
-    exception, or if it is never closed.
+    exception. A file that is never closed appears if the program exits with status 0.
     """
 
     def __init__(self, handle: Handle, path: bytes, mode: Mode) -> None:
@@ -32,19 +32,24 @@ class AsyncFile:
         self._mode = mode
         self._calls = AsyncHandle(handle, self.name)
         self._turn = asyncio.Lock()  # of the calls that use the position
-        self._at = 0
+        self._at = begin_of(handle)
         self._discarded = False
-        self._warns_of_gaps = mode.warns_of_gaps
+        if mode.how == REPLACE:
+            handle.closing = lambda _: None  # libgfs decides by the exit status
+        else:
+            handle.closing = functions()["file_leave"]
 
     def __repr__(self) -> str:
         return f"<gfs.AsyncFile {self.name!r}{' closed' if self.closed else ''}>"
 
     async def __aenter__(self) -> "AsyncFile":
+        self._require_close()
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None,
                         trace: TracebackType | None) -> None:
-        if kind:
+        if kind and not self.closed:
+            warn_of_exit(self.name, self._mode, error)
             self.discard()
         await self.close()
 
@@ -61,12 +66,13 @@ class AsyncFile:
             return data
 
     async def pread(self, size: int, offset: int) -> bytes:
-        """Read up to `size` bytes at `offset` without moving the position. Several of these reads run concurrently."""
+        """Read `size` bytes at `offset` without moving the position. Only the end of the file makes it return fewer.
+        Several of these reads run concurrently."""
         self._check(self._mode.reads, "reading")
         data = await self._calls.call(
             Request(Function.FILE_READ, data_of, offset=number_of(offset, "offset"), size=number_of(size, "size")))
-        if self._warns_of_gaps and not self.closed and warn_of_gap(self._calls.use(), self.name):
-            self._warns_of_gaps = False
+        if 0 < len(data) < size and not self.closed:
+            await self._size()  # fails if the end is in doubt
         return data
 
     async def write(self, data: "ReadableBuffer") -> int:
@@ -74,13 +80,23 @@ class AsyncFile:
         self._check(self._mode.writes, "writing")
         view = memoryview(data).cast("B")
         async with self._turn:
-            start = await self._size() if self._mode.appends else self._at
-            for at in range(0, len(view), PIECE):  # the library copies each piece before it returns
-                pointer, size = bytes_of(view[at:at + PIECE])
-                request = Request(Function.FILE_WRITE, nothing, offset=start + at, data=pointer, size=size)
-                await self._calls.call(request)
+            try:
+                start = await (self._append(view) if self._mode.how == APPEND else self._write(view))
+            except asyncio.CancelledError:
+                self._require_close()  # the file may have only a part of the data
+                raise
             self._at = start + len(view)
             return len(view)
+
+    async def _append(self, view: memoryview) -> int:
+        pointer, size = bytes_of(view)
+        return await self._calls.call(Request(Function.FILE_APPEND, value_of, data=pointer, size=size))
+
+    async def _write(self, view: memoryview) -> int:
+        for at in range(0, len(view), PIECE):  # the library copies each piece before it returns
+            pointer, size = bytes_of(view[at:at + PIECE])
+            await self._calls.call(Request(Function.FILE_WRITE, nothing, offset=self._at + at, data=pointer, size=size))
+        return self._at
 
     def tell(self) -> int:
         return self._at
@@ -114,11 +130,19 @@ class AsyncFile:
     def discard(self) -> None:
         """In mode "wb", discard the new contents, so that close() keeps the existing file."""
         self._discarded = self._mode.how == REPLACE
+        self._require_close()
 
     async def close(self) -> None:
         """Sync and close the file, after the reads and writes that are in progress."""
         async with self._turn:
             await self._calls.close(Function.FILE_DROP if self._discarded else Function.FILE_CLOSE)
+
+    def _require_close(self) -> None:
+        """In mode "wb", let only close() publish the file, and not the end of the program."""
+        if self._mode.how == REPLACE and not self.closed:
+            handle = self._calls.use()
+            handle.closing = functions()["file_drop"]
+            call("file_store_at_exit", handle, 0, waits=False)
 
     async def _size(self) -> int:
         return await self._calls.call(Request(Function.FILE_SIZE, value_of))

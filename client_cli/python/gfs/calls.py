@@ -135,12 +135,11 @@ class Handle:
             self.left[-1].join()
             self.left.pop()
 
-    def close(self, function: str) -> None:
-        """Close the handle and raise any error, or defer that if calls are still running. The caller must drop its
-        reference."""
+    def close(self, function: str) -> int:
+        """Close the handle, and return the function's result or raise its error. If calls are still running, that is
+        deferred. The caller must drop its reference."""
         self.closing = functions()[function]
-        if not self.left and self.process == os.getpid():
-            call(function, self.release())
+        return int(call(function, self.release())) if not self.left and self.process == os.getpid() else 0
 
     def here(self) -> "Handle":
         if self._as_parameter_ is None:

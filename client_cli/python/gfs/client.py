@@ -7,7 +7,7 @@ from typing import (TYPE_CHECKING, Any, Callable, Concatenate, Coroutine, Iterab
                     TypeVar, overload)
 
 from . import files, modes, subscriptions, transfer
-from .arguments import Path, bytes_of, number_of, path_of, text_of
+from .arguments import Path, bytes_of, path_of, text_of
 from .calls import Handle, call
 from .completions import Request, wait
 from .connection import Connection
@@ -119,12 +119,13 @@ class Client(Connection):
     copy = blocking(Operations.copy)
     _write_at = blocking(Operations._write_at)
 
-    def read(self, path: Path, offset: int | None = None, size: int | None = None) -> bytes:
-        """Read up to `size` bytes, or by default to the end of the file. Without `offset`, return the bytes that a
-        mount shows. With an offset, even 0, the gaps of an appended file count, and read as zeros."""
-        with self.open(path, "rb", 0, gapless=offset is None) as file:
-            file.seek(0 if offset is None else offset)
-            return file.read(-1 if size is None else number_of(size, "size"))
+    def read(self, path: Path, offset: int | None = None, size: int | None = None, *,
+             incomplete: bool = False) -> bytes:
+        """Read up to `size` bytes, or by default to the end of the file. Without `offset`, start at the first byte that
+        retention has kept. See open() for `incomplete`."""
+        with self.open(path, "rb", 0, incomplete=incomplete) as file:
+            start = file.tell() if offset is None else file.seek(offset)
+            return file.read() if size is None else file.pread(size, start)
 
     def write(self, path: Path, data: "ReadableBuffer", offset: int | None = None) -> int:
         """Write `data` at `offset`, and return the number of bytes written. A missing file is created. Without an
@@ -146,59 +147,60 @@ class Client(Connection):
         call("put", self._use(), path_of(path), pointer, size)
         return size
 
-    def get(self, path: Path, target: str | os.PathLike[str] | transfer.Writable) -> int:
+    def get(self, path: Path, target: str | os.PathLike[str] | transfer.Writable, *, incomplete: bool = False) -> int:
         """Download a file to a local path or into a file object, and return the number of bytes. A local file appears
-        only when it is complete. Use read() to get the contents as bytes."""
-        if not isinstance(target, (str, os.PathLike, transfer.Writable)):
+        only when it is complete, and only if the writer has closed the source or `incomplete` is True. Use read() to
+        get the contents as bytes."""
+        if isinstance(target, transfer.Writable):
+            with self.open(path, "rb", 0, incomplete=incomplete) as source:
+                return transfer.copy(transfer.Existing(source), target)
+        if not isinstance(target, (str, os.PathLike)):
             raise TypeError(f"{target!r} is neither a local path nor a file object")
-        with self.open(path, "rb", 0, gapless=True) as source:
-            if isinstance(target, transfer.Writable):
-                return transfer.copy(source, target)
-            return transfer.save(source, target)
+        with self._open_to_copy(path, incomplete) as source:
+            return transfer.save(transfer.Existing(source), target)
 
-    def _open_as_mount(self, path: Path) -> files.RawFile:
-        mode = modes.mode_of("rb")._replace(how=modes.READ_AS_MOUNT)
-        return files.RawFile(self._use(), path_of(path), mode, "rb")
+    def _open_to_copy(self, path: Path, incomplete: bool) -> files.RawFile:
+        return files.RawFile(self._use(), path_of(path), modes.mode_of_copy(incomplete), "rb")
 
     @overload
     def open(self, path: Path, mode: modes.Text = "r", buffering: int = -1, encoding: str | None = None,
-             errors: str | None = None, newline: str | None = None, *,
-             gapless: bool | None = None) -> files.TextFile: ...
+             errors: str | None = None, newline: str | None = None, *, incomplete: bool = False) -> files.TextFile: ...
 
     @overload
     def open(self, path: Path, mode: modes.Reading | modes.Writing, buffering: Literal[0], *,
-             gapless: bool | None = None) -> files.RawFile: ...
+             incomplete: bool = False) -> files.RawFile: ...
 
     @overload
     def open(self, path: Path, mode: modes.Reading, buffering: Literal[-1] = -1, *,
-             gapless: bool | None = None) -> ReadFile: ...
+             incomplete: bool = False) -> ReadFile: ...
 
     @overload
     def open(self, path: Path, mode: modes.Writing, buffering: Literal[-1] = -1) -> files.WriteFile: ...
 
     @overload
     def open(self, path: Path, mode: str, buffering: int = -1, encoding: str | None = None, errors: str | None = None,
-             newline: str | None = None, *, gapless: bool | None = None) -> Any: ...
+             newline: str | None = None, *, incomplete: bool = False) -> Any: ...
 
     def open(self, path: Path, mode: str = "r", buffering: int = -1, encoding: str | None = None,
-             errors: str | None = None, newline: str | None = None, *, gapless: bool | None = None) -> Any:
+             errors: str | None = None, newline: str | None = None, *, incomplete: bool = False) -> Any:
         """Open a file, with the same arguments as the built-in open(). The default encoding is UTF-8.
 
-        r   Reads the file as it was when it was opened.
+        r   Reads one version of the file, from the first byte that retention has kept, and notices when it grows.
+            After an overwrite, reads raise an error with the code "conflict". With incomplete=True, they return
+            whatever the file has, also while it is being rewritten.
         w   Writes a new file, which atomically replaces any existing file when it is closed. If the `with` block
-            raises an exception, the existing file is kept.
+            raises an exception, the existing file is kept. A file that is never closed appears if the program exits
+            with status 0.
         x   Creates a file, and raises FileExistsError if it exists.
-        a   Writes at the end. This mode is for a single writer; use append() for concurrent writers.
+        a   Appends, beside any number of other writers. Each write() of up to 16 MiB stays in one piece. A file
+            that holds the records of append() raises InvalidArgument.
         r+  Reads and writes an existing file.
 
-        In modes x, a and r+, data is visible to other clients after flush(), and durable after sync() or close().
+        In modes x, a and r+, added data is visible to other clients after flush(), and durable after sync() or close().
+        After an overwrite in mode r+, their reads fail until close().
         A text file with buffering=1 is flushed after each line. An open file stays the same file if it is renamed.
-
-        An appended file can have a gap at the end of each chunk, which reads as zeros. In mode r, gapless=True leaves
-        the gaps out of the data, the positions and the size, as a mount does. A file of framed records always keeps
-        its gaps, also in read() and get(). If `gapless` is not given, the first read of a gap gives a RuntimeWarning.
         """
-        found = modes.mode_of(mode, gapless)
+        found = modes.mode_of(mode, incomplete)
         if found.binary and (encoding, errors, newline) != (None, None, None):
             raise ValueError(f"mode {mode!r} gives bytes: it takes no encoding, errors or newline")
         if buffering == 0 and not found.binary:

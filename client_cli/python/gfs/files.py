@@ -3,7 +3,6 @@
 import atexit
 import contextlib
 import ctypes
-import inspect
 import io
 import operator
 import os
@@ -12,13 +11,13 @@ import threading
 import warnings
 import weakref
 from types import TracebackType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Self
 
 from .arguments import bytes_of, number_of, text_of
-from .calls import Handle, call
-from .errors import Error
+from .calls import Handle, call, run
 from .info import Info, info_of
-from .modes import REPLACE, Mode
+from .library import functions
+from .modes import APPEND, REPLACE, Mode
 from .reading import ReadFile
 from .structs import CInfo
 
@@ -39,22 +38,40 @@ def fetch(handle: Handle, offset: int, size: int) -> bytes:
     return data if got == size else data[:got]
 
 
-def warn_of_gap(handle: Handle, name: str) -> bool:
-    """Warn if a read has returned the zeros of a gap, and return whether it has."""
-    if not call("file_has_read_gap", handle, waits=False):
-        return False
-    level, frame = 1, inspect.currentframe()
-    while frame and frame.f_globals.get("__package__") == __package__:
-        level, frame = level + 1, frame.f_back
-    warnings.warn(f"{name} was appended to, and a read has returned zeros for a gap between its chunks. "
-                  "Open it with gapless=True to leave the gaps out, or with gapless=False to keep them.",
-                  RuntimeWarning, stacklevel=level)
-    return True
+def begin_of(handle: Handle) -> int:
+    """Return the offset of the first byte that retention had kept when the file was opened."""
+    begin: int = call("file_begin", handle, waits=False)
+    return begin
+
+
+def warn_of_unclosed(name: str) -> None:
+    warnings.warn(f"{name} was not closed, so it replaces the existing file only if the program exits with status 0, "
+                  "and never in a worker of multiprocessing. Close it, or use a `with` block.", RuntimeWarning,
+                  stacklevel=2)
+
+
+def warn_of_exit(name: str, mode: Mode, error: BaseException | None) -> None:
+    """The exit may come from a signal handler in the middle of the block, so the file is discarded despite status 0."""
+    if mode.how == REPLACE and isinstance(error, SystemExit) and not error.code:
+        warnings.warn(f"{name} was not stored, because the program exits inside its `with` block", RuntimeWarning,
+                      stacklevel=2)
 
 
 def closing_of(mode: Mode) -> str:
     """Return the function that closes a handle that was abandoned. It never publishes a replacement."""
     return "file_drop" if mode.how == REPLACE else "file_close"
+
+
+class Append:
+    """A write in mode "a". It records its own outcome, because Ctrl+C leaves the call running."""
+
+    def __init__(self, data: bytes) -> None:
+        self.data = data
+        self.offset = -1  # negative until the data is in the file
+
+    def send(self, handle: Handle) -> int:
+        self.offset = functions()["file_append"](handle, self.data, len(self.data))
+        return self.offset
 
 
 class RawFile(io.RawIOBase):
@@ -68,21 +85,28 @@ class RawFile(io.RawIOBase):
         self._handle: Handle | None = None
         self._lock = threading.Lock()
         self._discarded = False
-        self._warns_of_gaps = mode.warns_of_gaps
+        self._abandoned = False  # a finalizer is closing it
+        self._needs_close = False
+        self._wrapper_died = False
+        self._undecided: Handle | None = None  # of a replacement that only the finalizer of a wrapper has closed
+        self._appends: list[Append] = []  # the parts of a write that has raised an exception
         self._at = 0
-        self._end = 0  # the end of the data written through this object
         self.name = text_of(path)
         self.mode = shown_mode
         self._handle = Handle(closing_of(mode)).open("file_open", client, path, mode.how)
-        if mode.appends:
-            self._at = self._end = self._size(self._handle)
+        self._handle.closing = functions()["file_leave"]  # in a cycle, the handle may be finalized first
+        self._at = self._size(self._handle) if mode.how == APPEND else begin_of(self._handle)
 
     def __repr__(self) -> str:
         return f"<gfs.RawFile {self.name!r} {self.mode!r}{' closed' if self.closed else ''}>"
 
+    def __enter__(self) -> Self:
+        self.require_close()
+        return super().__enter__()
+
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
                  trace: TracebackType | None) -> None:
-        self.leave(kind)
+        self.leave(error)
         self.close()
 
     def readable(self) -> bool:
@@ -97,23 +121,26 @@ class RawFile(io.RawIOBase):
     def read(self, size: int = -1) -> bytes:
         with self._lock:
             handle = self._use(self._mode.reads, "reading")
-            left = max(self._size(handle) - self._at, 0)
-            data = self._fetch(handle, self._at, left if size is None or size < 0 else min(size, left))
+            data = fetch(handle, self._at, self._limit(handle, self._at, size))
             self._at += len(data)
             return data
 
     def pread(self, size: int, offset: int) -> bytes:
-        """Read up to `size` bytes at `offset` without moving the position, like os.pread()."""
+        """Read `size` bytes at `offset` without moving the position. Only the end of the file makes it return fewer."""
         with self._lock:
             handle = self._use(self._mode.reads, "reading")
-            left = max(self._size(handle) - number_of(offset, "offset"), 0)
-            return self._fetch(handle, offset, min(number_of(size, "size"), left))
+            size = self._limit(handle, number_of(offset, "offset"), number_of(size, "size"))
+            data = fetch(handle, offset, size)
+            if 0 < len(data) < size:
+                self._size(handle)  # fails if the end is in doubt
+            return data
 
-    def _fetch(self, handle: Handle, offset: int, size: int) -> bytes:
-        data = fetch(handle, offset, size)
-        if self._warns_of_gaps and warn_of_gap(handle, self.name):
-            self._warns_of_gaps = False
-        return data
+    def _limit(self, handle: Handle, offset: int, size: int | None) -> int:
+        """Return the size of the buffer for a read. Only a large read is worth asking for the size of the file."""
+        if size is not None and 0 <= size <= PIECE:
+            return size
+        left = max(self._size(handle) - offset, 0)
+        return left if size is None or size < 0 else min(size, left)
 
     def readall(self) -> bytes:
         return self.read()
@@ -127,14 +154,31 @@ class RawFile(io.RawIOBase):
     def write(self, data: "ReadableBuffer") -> int:
         with self._lock:
             handle = self._use(self._mode.writes, "writing")
-            if self._mode.appends:
-                self._at = self._end  # a failed write is retried at the same offset
+            if self._mode.how == APPEND:
+                return self._append(handle, bytes(memoryview(data)))
             source, size = bytes_of(data)
             if not self._discarded:  # the buffered layer still flushes when it is closed
                 call("file_write", handle, self._at, source, size)
             self._at += size
-            self._end = max(self._end, self._at)
             return size
+
+    def _append(self, handle: Handle, data: bytes) -> int:
+        """After an exception, the buffered layer writes its data again, together with newer data. libgfs recognizes a
+        retry only if it is identical, so the earlier parts are repeated separately."""
+        if not data:
+            return 0
+        handle.settle()
+        earlier = b"".join(part.data for part in self._appends)
+        if not data.startswith(earlier):
+            self._appends, earlier = [], b""
+        if len(data) > len(earlier):
+            self._appends.append(Append(data[len(earlier):]))
+        for part in self._appends:
+            if part.offset < 0:
+                run(part.send, handle)
+            self._at = part.offset + len(part.data)
+        self._appends = []
+        return len(data)
 
     def tell(self) -> int:
         return self._at
@@ -156,7 +200,7 @@ class RawFile(io.RawIOBase):
             handle = self._use(self._mode.writes, "writing")
             wanted = self._at if size is None else number_of(size, "size")
             call("file_truncate", handle, wanted)
-            self._end = wanted
+            self._appends = []
             return wanted
 
     def stat(self) -> Info:
@@ -171,39 +215,68 @@ class RawFile(io.RawIOBase):
         with self._lock:
             call("file_sync", self._use(True, ""))
 
-    def leave(self, with_error: type[BaseException] | None) -> None:
+    def leave(self, error: BaseException | None) -> None:
         """Called at the end of a `with` block."""
-        if with_error:
+        if error is not None and (self._undecided or not self.closed):
+            warn_of_exit(self.name, self._mode, error)
             self.discard()
 
     def __del__(self) -> None:
-        self.forsake()
-        super().__del__()
+        self.abandon()
+        with contextlib.suppress(AttributeError, OSError):  # libgfs reports the error at the exit
+            self.close()
 
-    def forsake(self) -> None:
-        if not self._end:
-            self.discard()
+    def abandon(self) -> None:
+        """Make the next close() count as that of a finalizer, which cannot tell whether the program has failed."""
+        self._abandoned = True
+
+    def _dealloc_warn(self, _: object) -> None:
+        """The finalizers of the io module call this before they close the file that they wrap. The program may
+        still have this file, and decide by its own close() or by the end of its `with` block."""
+        self._wrapper_died = True
+
+    def is_left_open(self) -> bool:
+        """Return whether a close() that comes now is not the program's own."""
+        return self._abandoned or self._wrapper_died or (sys.is_finalizing() and not self._needs_close)
+
+    def require_close(self) -> None:
+        """In mode "w", let only close() publish the file, and not the end of the program."""
+        self._needs_close = True
+        if handle := self._handle or self._undecided:
+            call("file_store_at_exit", handle, 0, waits=False)
 
     def discard(self) -> None:
         """In mode "w", discard the new contents, so that close() keeps the existing file."""
         self._discarded = self._mode.how == REPLACE
+        self.require_close()
 
     def close(self) -> None:
-        if self.closed:
-            return
         try:
             with self._lock:
-                handle, self._handle = self._handle, None
-                if handle:
-                    if not self._discarded:
-                        handle.settle()
-                    handle.close("file_drop" if self._discarded else "file_close")
+                handle, self._handle, self._undecided = self._handle or self._undecided, None, None
+                by_wrapper, self._wrapper_died = self._wrapper_died, False
+                if by_wrapper and self._mode.how == REPLACE and not self._abandoned and not self.closed:
+                    self._undecided = handle
+                elif handle:
+                    self._end(handle, self.is_left_open() or (by_wrapper and not self.closed))
         finally:
             super().close()
 
+    def _end(self, handle: Handle, is_left_open: bool) -> None:
+        if self._discarded:
+            handle.close("file_drop")
+            return
+        handle.settle()
+        if not is_left_open:
+            handle.close("file_close")
+        elif self._mode.how == REPLACE and sys.is_finalizing():
+            handle.release()  # libgfs decides by the exit status
+        elif handle.close("file_leave") == 1:
+            warn_of_unclosed(self.name)
+
     @staticmethod
     def _size(handle: Handle) -> int:
-        size: int = call("file_size", handle, waits=False)
+        size: int = call("file_size", handle)
         return size
 
     def _use(self, possible: bool, what: str) -> Handle:
@@ -222,28 +295,33 @@ class Ending:
         found: RawFile = getattr(self, "buffer", self).raw
         return found
 
+    def __enter__(self) -> Self:
+        self.file.require_close()
+        super().__enter__()  # type: ignore[misc]
+        return self
+
     def __exit__(self: Any, kind: type[BaseException] | None, error: BaseException | None,
                  trace: TracebackType | None) -> None:
-        self.file.leave(kind)
+        self.file.leave(error)
         self.close()
 
     def close(self: Any) -> None:
         """Close the file. In mode "w", the existing file is kept if any data could not be written."""
+        if self.closed:
+            self.file.close()  # the finalizer of a wrapper may have closed it
+            return
         try:
-            if not self.closed:
-                self.flush()
+            self.flush()
         except BaseException:
-            self.file.discard()
+            if not self.file.is_left_open():  # else libgfs reports the loss
+                self.file.discard()
             raise
         finally:
             super().close()  # type: ignore[misc]
 
     def __del__(self: Any) -> None:
-        """Finalize a file that was not closed. Written data is kept, but an empty file does not replace an existing
-        file, because Ctrl+C may have arrived before the `with` block."""
-        with contextlib.suppress(OSError, ValueError):  # already closed, or not fully constructed
-            self.flush()
-            self.file.forsake()
+        with contextlib.suppress(AttributeError, ValueError):  # detached, or not fully constructed
+            self.file.abandon()
         super().__del__()  # type: ignore[misc]
 
     def sync(self: Any) -> None:
@@ -284,13 +362,11 @@ def protect(outer: io.IOBase, inner: object) -> None:
 
 @atexit.register
 def flush_writers() -> None:
-    """Flush the files that are never finalized, such as those of daemon threads."""
+    """Flush the files that are never finalized, such as those of daemon threads. libgfs closes them afterwards, and
+    fails the program if their last write has failed."""
     for file in list(writers):
-        with contextlib.suppress(ValueError):  # it is closed or detached
-            try:
-                file.flush()
-            except Error as error:
-                print(f"gfs: the last data written to {file!r} is lost: {error}", file=sys.stderr)
+        with contextlib.suppress(OSError, ValueError):  # the latter if it is closed or detached
+            file.flush()
 
 
 os.register_at_fork(after_in_child=writers.clear)

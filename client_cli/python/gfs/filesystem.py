@@ -19,12 +19,13 @@ from typing import TYPE_CHECKING, Any, Callable, Iterator, TypeVar
 
 from fsspec.callbacks import NoOpCallback
 from fsspec.spec import AbstractFileSystem
-from fsspec.utils import stringify_path
+from fsspec.utils import isfilelike, stringify_path
 
+from . import transfer
 from .batches import SMALL, Batch
 from .client import Client
-from .errors import Error, InvalidArgument, NotADirectory, NotAllowed, NotFound
-from .files import PIECE, RawFile, protect
+from .errors import InvalidArgument, NotADirectory, NotAllowed, NotFound
+from .files import PIECE, protect
 from .fsspec_files import GfsFile, GfsWriter, details_of
 from .info import Info
 from .modes import mode_of
@@ -46,6 +47,12 @@ def replaces(mode: str) -> bool:
     return mode == "overwrite"
 
 
+def refuse_removed(options: dict[str, Any]) -> None:
+    """fsspec passes any option on, and ignores those that it does not know."""
+    if "gapless" in options:
+        raise TypeError("there is no option 'gapless': a byte's offset is always the number of bytes before it")
+
+
 class Running(threading.local):
     batch: Batch | None = None  # of the put(), pipe() or copy() that this thread is running
 
@@ -56,19 +63,18 @@ class GfsFileSystem(AbstractFileSystem):
     Writing a file creates its missing parent directories, unless `auto_mkdir` is False. Symbolic links are followed,
     except by rm() and mv(). An unavailable cluster raises an error, and never looks like a missing file.
 
-    Contents, ranges and sizes leave out the gaps of an appended file, as on a mount. With gapless=False, here or as an
-    argument of open() or cat_file(), only whole-file reads, downloads and copies do.
+    With incomplete=True, here or as an argument of a read, a file that is being rewritten raises no error.
     """
     protocol = "gfs"
     root_marker = "/"
 
     def __init__(self, masters: str | None = None, *, key: str | None = None, shadows: str | None = None,
-                 timeout: float = 30.0, auto_mkdir: bool = True, gapless: bool | None = None,
-                 **more: Any) -> None:
+                 timeout: float = 30.0, auto_mkdir: bool = True, incomplete: bool = False, **more: Any) -> None:
+        refuse_removed(more)
         super().__init__(**more)
         self.masters = masters
         self.auto_mkdir = auto_mkdir
-        self.gapless = gapless
+        self.incomplete = incomplete
         self.client = Client(masters, key=key, shadows=shadows, timeout=timeout)
         self._running = Running()
 
@@ -96,25 +102,15 @@ class GfsFileSystem(AbstractFileSystem):
 
     def _resolved(self, info: Info) -> dict[str, Any]:
         if not info.is_symlink():
-            return self._details(info)
-        target = self.client.stat(info.path, follow_symlinks=True)
-        return self._details(target) | {"islink": True, "destination": self.client.readlink(info.path)}
-
-    def _details(self, info: Info) -> dict[str, Any]:
-        if self.gapless is False or not info.may_have_gaps:
             return details_of(info)
-        with self._open_raw(info.path, self.gapless) as file:
-            return details_of(file.stat())
+        target = self.client.stat(info.path, follow_symlinks=True)
+        return details_of(target) | {"islink": True, "destination": self.client.readlink(info.path)}
 
     def _listed(self, info: Info) -> dict[str, Any]:
         try:
             return self._resolved(info)
         except (*MISSING, NotAllowed):
             return details_of(info)  # a link that dangles, or leaves the key's directory, has the type "link"
-        except Error:
-            if not info.may_have_gaps:
-                raise
-            return details_of(info) | {"size": None}  # one unreachable log must not hide its whole directory
 
     def _type(self, path: str, follow_symlinks: bool = True) -> str | None:
         try:
@@ -282,28 +278,40 @@ class GfsFileSystem(AbstractFileSystem):
         return file
 
     def _open(self, path: str, mode: str = "rb", block_size: int | None = None, **more: Any) -> GfsFile | GfsWriter:
+        refuse_removed(more)
         path = self._strip_protocol(path)
         if not mode_of(mode).writes:
-            return GfsFile(self, self._open_raw(path, more.get("gapless", self.gapless)), block_size, **more)
+            return GfsFile(self, self.client.open(path, "rb", 0, incomplete=self._incomplete(more)), block_size, **more)
         open_file: Callable[[], Any] = functools.partial(self.client.open, path, mode)
         if "r" in mode:  # fsspec does not add such a file to the transaction
             return GfsWriter(self, open_file(), block_size, **more | {"autocommit": True})
         return GfsWriter(self, self._with_parents(path, open_file), block_size, **more)
 
-    def _open_raw(self, path: str, gapless: bool | None) -> RawFile:
-        return self.client._open_as_mount(path) if gapless is None else self.client.open(path, "rb", 0, gapless=gapless)
+    def _incomplete(self, options: dict[str, Any]) -> bool:
+        refuse_removed(options)
+        return bool(options.get("incomplete", self.incomplete))
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **more: Any) -> bytes:
-        gapless = True if start is None and end is None else more.get("gapless", self.gapless)
-        with self._open_raw(self._strip_protocol(path), gapless) as file:
-            start, end, _step = slice(start, end).indices(file.seek(0, os.SEEK_END))
+        with self.client.open(self._strip_protocol(path), "rb", 0, incomplete=self._incomplete(more)) as file:
+            begin = file.tell()
+            start = begin if start is None else start
+            if start < 0 or end is None or end < 0:
+                size = file.seek(0, os.SEEK_END)
+                start, end, _step = slice(max(size + start, begin) if start < 0 else start, end).indices(size)
             return file.pread(max(end - start, 0), start)
 
-    def read_text(self, *arguments: Any, **more: Any) -> Any:
-        return super().read_text(*arguments, **{"gapless": True} | more)
-
-    def get_file(self, *arguments: Any, **more: Any) -> None:
-        super().get_file(*arguments, **{"gapless": True} | more)
+    def get_file(self, rpath: str, lpath: Any = None, callback: Any = NO_CALLBACK, outfile: Any = None,
+                 **more: Any) -> None:
+        """Like the get_file() of fsspec, but a local file is replaced only by a complete copy."""
+        if outfile is not None or isfilelike(lpath) or self.isdir(rpath):
+            super().get_file(rpath, lpath, callback=callback, outfile=outfile, **more)
+            return
+        with self.client._open_to_copy(self._strip_protocol(rpath), self._incomplete(more)) as raw:
+            existing = transfer.Existing(raw)
+            callback.set_size(existing.left)
+            os.makedirs(os.path.dirname(os.path.abspath(lpath)), exist_ok=True)
+            with self.open(rpath, **more) if more.get("compression") else contextlib.nullcontext(existing) as source:
+                transfer.save(source, lpath, callback.relative_update)
 
     def pipe_file(self, path: str, value: "ReadableBuffer", mode: str = "overwrite", **more: Any) -> None:
         path, replace = self._strip_protocol(path), replaces(mode)
@@ -335,17 +343,18 @@ class GfsFileSystem(AbstractFileSystem):
                     self.makedirs(self._parent(rpath), exist_ok=True)
                 self._store(source, size, rpath, callback, mode, **more)
 
-    def cp_file(self, path1: str, path2: str, **_: Any) -> None:
+    def cp_file(self, path1: str, path2: str, **more: Any) -> None:
         path = self._strip_protocol(path1)
         with self._batch(self.auto_mkdir) as batch:
             batch.flush_path(path)
             try:
-                source = self.client.open(path, "rb", 0, gapless=True)
+                source = self.client._open_to_copy(path, self._incomplete(more))
             except IsADirectoryError:
                 self.makedirs(path2, exist_ok=True)
                 return
             with source:
-                self._store(source, source.stat().size, path2, NO_CALLBACK, "overwrite")
+                existing = transfer.Existing(source)
+                self._store(existing, existing.left, path2, NO_CALLBACK, "overwrite")
 
     def _store(self, source: Any, size: int, path: str, callback: Any, mode: str, **more: Any) -> None:
         if size <= SMALL:

@@ -4,8 +4,9 @@ import inspect
 import opcode
 import os
 import sys
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Self
 
+from fsspec.caching import caches
 from fsspec.spec import AbstractBufferedFile
 
 from .errors import error_of
@@ -20,7 +21,7 @@ def details_of(info: Info) -> dict[str, Any]:
     """Return the metadata in the form that fsspec uses."""
     return {"name": info.path, "type": "directory" if info.is_dir() else info.type, "size": info.size,
             "mtime": info.mtime, "inode": info.inode, "replicas": info.replicas, "mode": info.mode, "uid": info.uid,
-            "gid": info.gid, "islink": info.is_symlink()}
+            "gid": info.gid, "islink": info.is_symlink(), "begin": info.begin}
 
 
 def reopen(fs: Any, path: str, inode: int, position: int, options: dict[str, Any]) -> "GfsFile":
@@ -33,7 +34,7 @@ def reopen(fs: Any, path: str, inode: int, position: int, options: dict[str, Any
 
 
 class GfsFile(AbstractBufferedFile):
-    """A file that is read in blocks. It shows the file as it was when it was opened."""
+    """A file that is read in blocks. It starts at the first byte that retention has kept, and may grow."""
 
     def __init__(self, fs: Any, raw: RawFile, block_size: int | None, **more: Any) -> None:
         self.raw = raw
@@ -41,12 +42,33 @@ class GfsFile(AbstractBufferedFile):
         more["size"] = self.size  # the caller's size may be that of an older file
         self._options = {"block_size": block_size, **more}
         super().__init__(fs, raw.name, "rb", block_size or "default", **more)
+        self.seek(raw.tell())
 
     def __reduce__(self) -> tuple[Any, ...]:
         return reopen, (self.fs, self.path, self.details["inode"], self.tell(), self._options)
 
+    def read(self, length: int | None = -1) -> bytes:
+        if not self.closed and length != 0 and (length is None or length < 0 or self.tell() >= self.details["size"]):
+            self._update_size()
+        data: bytes = super().read(length)
+        return data
+
+    def seek(self, loc: int, whence: int = os.SEEK_SET) -> int:
+        if whence == os.SEEK_END:
+            self._update_size()
+        position: int = super().seek(loc, whence)
+        return position
+
+    def _update_size(self) -> None:
+        size = self.raw.seek(0, os.SEEK_END)
+        if size == self.details["size"]:
+            return
+        self.size = self.details["size"] = size
+        cache = caches[self._options.get("cache_type", "readahead")]
+        self.cache = cache(self.blocksize, self._fetch_range, size, **self._options.get("cache_options") or {})
+
     def _fetch_range(self, start: int, end: int) -> bytes:
-        return self.raw.pread(max(end - start, 0), start)
+        return self.raw.pread(max(min(end, self.size) - start, 0), start)
 
     def close(self) -> None:
         super().close()
@@ -73,7 +95,8 @@ class GfsWriter(AbstractBufferedFile):
     """A file that is open for writing, in any binary mode of Client.open().
 
     In mode "wb", the new file appears when it is closed or its transaction is committed. It is discarded if the `with`
-    block that closes it has raised an exception.
+    block that closes it has raised an exception. A file that is never closed appears if the program exits with status
+    0, unless it belongs to a transaction.
     """
     __hash__ = object.__hash__
     __eq__ = object.__eq__
@@ -86,19 +109,31 @@ class GfsWriter(AbstractBufferedFile):
         super().__init__(fs, self.raw.name, "wb", block_size or "default", **more)
         self.mode = self.raw.mode
         self.seek(position)
+        if not self.autocommit:
+            self.raw.require_close()
         protect(self, file)
 
     def __reduce__(self) -> tuple[Any, ...]:
         raise TypeError(f"{self.path} cannot be pickled, because it is open for writing")
+
+    def __enter__(self) -> Self:
+        self.raw.require_close()
+        return self
 
     def __exit__(self, kind: type[BaseException] | None, *_: Any) -> None:
         self._close(failed=kind is not None)
 
     def __del__(self) -> None:
         if self.autocommit:
+            self.raw.abandon()
             self.close()
         else:
             self.discard()
+
+    def _dealloc_warn(self, _: object) -> None:
+        """The finalizer of an io.TextIOWrapper calls this before it closes the file."""
+        if self.autocommit:
+            self.raw._dealloc_warn(self)
 
     @property
     def loc(self) -> int:
@@ -147,10 +182,11 @@ class GfsWriter(AbstractBufferedFile):
         self.commit()
 
     def _close(self, failed: bool) -> None:
-        if self.closed:
+        if self.closed and not (self.autocommit and self.raw.closed):  # see RawFile._dealloc_warn()
             return
         self.closed = True
         if failed:
+            self.raw.leave(sys.exception())
             self.discard()
         elif self.autocommit:
             self.commit()

@@ -1,7 +1,7 @@
 """The metadata of directory entries."""
 
 import posixpath
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from .arguments import text_of
 from .structs import CInfo
@@ -22,7 +22,7 @@ class Info:
     mode: int | None  # None if not set
     uid: int | None
     gid: int | None
-    may_have_gaps: bool = field(default=False, repr=False, compare=False)  # which `size` counts
+    begin: int = 0  # the offset of the first byte that retention has not deleted
 
     @property
     def name(self) -> str:
@@ -41,4 +41,4 @@ class Info:
 def info_of(path: bytes, given: CInfo) -> Info:
     mode, uid, gid = (None if value < 0 else value for value in (given.mode, given.uid, given.gid))
     return Info(text_of(path), TYPES.get(given.type, str(given.type)), given.size, given.mtime_ns / 1e9,
-                given.mtime_ns, given.inode, given.replicas, mode, uid, gid, bool(given.may_have_gaps))
+                given.mtime_ns, given.inode, given.replicas, mode, uid, gid, given.begin)

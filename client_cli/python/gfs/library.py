@@ -9,11 +9,12 @@ from typing import Any, Callable
 
 from .structs import CCall, CError, CInfo, CMessage, COptions, CResult
 
-NAME = "libgfs.so.0"
+NAME = "libgfs.so.1"
 BUNDLED = os.path.join(os.path.dirname(__file__), "libs", NAME)  # only the wheel has it
 
 NO_FOLLOW, NO_REPLACE, PARENTS, UPDATE, DELETE, TO_END, WAIT_FOR_FILE, REPORT_OUTAGES = (1 << bit for bit in range(8))
 REPORT_UNFRAMED, IGNORE_CASE, REMOVE_DONE, WITH_CONTENT, LIVE = (1 << bit for bit in range(8, 13))
+INCOMPLETE = 1 << 16
 
 
 class Function(enum.IntEnum):
@@ -46,6 +47,7 @@ class Function(enum.IntEnum):
     AGAIN_AFTER = 50
     FILE_STAT = 60
     FILE_TRUNCATE = 61
+    FILE_APPEND = 62
     STAT_FOLLOW = 70
     MKDIR_NEW = 71
     RMDIR = 72
@@ -84,13 +86,16 @@ FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "file_open": (c_void_p, [c_void_p, c_char_p, c_int]),
     "file_read": (c_int64, [c_void_p, c_uint64, c_void_p, c_size_t]),
     "file_write": (c_int64, [c_void_p, c_uint64, c_void_p, c_size_t]),
+    "file_append": (c_int64, [c_void_p, c_void_p, c_size_t]),
     "file_sync": (c_int, [c_void_p]),
     "file_size": (c_int64, [c_void_p]),
-    "file_has_read_gap": (c_int, [c_void_p]),
+    "file_begin": (c_int64, [c_void_p]),
     "file_stat": (c_int, [c_void_p, POINTER(CInfo)]),
     "file_truncate": (c_int, [c_void_p, c_uint64]),
     "file_close": (c_int, [c_void_p]),
     "file_drop": (c_int, [c_void_p]),
+    "file_leave": (c_int, [c_void_p]),
+    "file_store_at_exit": (c_int, [c_void_p, c_int]),
     "next": (c_int, [c_void_p, POINTER(CMessage), c_int]),
     "stop": (None, [c_void_p]),
     "done": (c_int, [c_void_p, POINTER(CMessage)]),
@@ -123,4 +128,4 @@ def functions() -> dict[str, Callable[..., Any]]:
     except (OSError, AttributeError) as why:
         raise ImportError(f"the library of gfs cannot be used: {why}. Install the Debian package gfs "
                           "of the same version or the wheel, or name the file in GFS_LIBRARY "
-                          "(build/*/lib/libgfs.so.0 of a source tree)") from None
+                          f"(build/*/lib/{NAME} of a source tree)") from None

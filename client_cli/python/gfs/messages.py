@@ -36,6 +36,7 @@ class Record:
     id: int = field(default=0, repr=False)
     job: str = ""  # with consume(): a UUID that is the same in every attempt, for the `writer` of append()
     path: str = ""  # with consume() on a directory: the file that has arrived
+    since: float = field(default=0, compare=False)  # with consume(): for an append() under `job` by another client
 
     def __bytes__(self) -> bytes:
         return self.data
@@ -58,7 +59,7 @@ Message = TypeVar("Message", bound=Record | Event)
 def record_of(given: CMessage, cut: bool) -> Record:
     data = ctypes.string_at(given.data, given.size)
     return Record(data, given.offset, given.after, given.missed, cut, given.tries, given.id,
-                  text_of(given.position or b""), text_of(given.path or b""))
+                  text_of(given.position or b""), text_of(given.path or b""), given.time_ms / 1000)
 
 
 def event_of(given: CMessage, _: bool) -> Event:

@@ -14,7 +14,7 @@ from .arguments import Path, bytes_of, encoded, flags_of, number_of, path_of, te
 from .completions import Request, address_of, data_of, nothing, value_of
 from .errors import AlreadyExists, NotADirectory, NotFound
 from .info import Info, info_of
-from .library import DELETE, NO_FOLLOW, NO_REPLACE, PARENTS, UPDATE, Function
+from .library import DELETE, INCOMPLETE, NO_FOLLOW, NO_REPLACE, PARENTS, UPDATE, Function
 from .structs import CAttributes, CItem, CPolicy, CRecord, CResult, CSplitOptions
 
 if TYPE_CHECKING:
@@ -185,19 +185,20 @@ class Operations(abc.ABC):
         return await self._copy(Function.UPLOAD, encoded(local), path_of(target), replace, update, delete)
 
     async def download(self, source: Path, local: Path, *, replace: bool = True, update: bool = False,
-                       delete: bool = False) -> results.Totals:
-        """Copy a file or tree to the local disk, like `gfs-cli get -r`. See upload() for the details."""
-        return await self._copy(Function.DOWNLOAD, path_of(source), encoded(local), replace, update, delete)
+                       delete: bool = False, incomplete: bool = False) -> results.Totals:
+        """Copy a file or tree to the local disk, like `gfs-cli get -r`. See upload() for the details. A file that its
+        writer has not closed raises an error with the code "conflict", unless `incomplete` is True."""
+        return await self._copy(Function.DOWNLOAD, path_of(source), encoded(local), replace, update, delete, incomplete)
 
     async def copy(self, source: Path, target: Path, *, replace: bool = True, update: bool = False,
-                   delete: bool = False) -> results.Totals:
-        """Copy a file or tree within the cluster, like `gfs-cli cp -r`. See upload() for the details. The data passes
+                   delete: bool = False, incomplete: bool = False) -> results.Totals:
+        """Copy a file or tree within the cluster, like `gfs-cli cp -r`. See download() for the details. The data passes
         through this process; create_snapshot() clones a tree without copying it."""
-        return await self._copy(Function.COPY, path_of(source), path_of(target), replace, update, delete)
+        return await self._copy(Function.COPY, path_of(source), path_of(target), replace, update, delete, incomplete)
 
     async def _copy(self, what: Function, source: bytes, target: bytes, replace: bool, update: bool,
-                    delete: bool) -> results.Totals:
-        how = flags_of((NO_REPLACE, not replace), (UPDATE, update), (DELETE, delete))
+                    delete: bool, incomplete: bool = False) -> results.Totals:
+        how = flags_of((NO_REPLACE, not replace), (UPDATE, update), (DELETE, delete), (INCOMPLETE, incomplete))
         return await self._run(Request(what, results.totals_of, source, target, how=how))
 
     # ---- Records, cursors and consumer groups
@@ -205,16 +206,18 @@ class Operations(abc.ABC):
     async def append(self, path: Path, record: "ReadableBuffer", *, writer: str | None = None,
                      sequence: int | None = None, since: float | None = None) -> int:
         """Append a record atomically and exactly once, and return its offset. A missing file is created. Records are
-        framed for follow() and consume(), so the file is not plain text.
+        framed for follow() and consume(), so the file is not plain text. A file that has received raw appends, as in
+        mode "a", raises InvalidArgument.
 
         After an error with may_have_happened, or after a restart, calling this again may create a duplicate, unless
         the record has an id. A call with the same id and record returns the first offset and appends nothing.
 
         writer    Any name, such as the `job` of a consumed record. One process uses it at a time.
         sequence  At least 1, and higher for each new record of this writer in this file.
-        since     A time before the first attempt, in seconds since 1970. The cluster remembers the last 64 records of
-                  a writer for at least an hour. A later retry appends the record again, or with `since` raises an
-                  error with the code "record_expired".
+        since     A time before the record's first attempt, in seconds since 1970, which a retry must repeat. The
+                  cluster remembers the last 64 records of a writer for about an hour, and a later retry raises an error
+                  with the code "record_expired". It is required, unless `writer` is the id of a job that this client
+                  has received and not yet settled.
         """
         pointer, size = bytes_of(record)
         if (writer, sequence, since) == (None, None, None):

@@ -26,7 +26,7 @@ class CError(ctypes.Structure):
 
 class CInfo(ctypes.Structure):
     _fields_ = [("inode", c_uint64), ("size", c_uint64), ("mtime_ns", c_int64), ("mode", c_int64), ("uid", c_int64),
-                ("gid", c_int64), ("type", c_uint32), ("replicas", c_uint32), ("may_have_gaps", c_uint64),
+                ("gid", c_int64), ("type", c_uint32), ("replicas", c_uint32), ("begin", c_uint64),
                 ("reserved", c_uint64 * 7)]
 
 

@@ -2,7 +2,7 @@
 
 import os
 import tempfile
-from typing import Protocol, runtime_checkable
+from typing import Callable, Protocol, runtime_checkable
 
 from .files import PIECE, RawFile
 
@@ -19,7 +19,22 @@ class Writable(Protocol):
     def write(self, data: bytes, /) -> object: ...
 
 
-def copy(source: Readable, target: Writable) -> int:
+class Existing:
+    """The bytes that a file has now. Reading until it ends could take forever while others append to it."""
+
+    def __init__(self, file: RawFile) -> None:
+        self._file = file
+        start = file.tell()
+        self.left = max(file.seek(0, os.SEEK_END) - start, 0)
+        file.seek(start)
+
+    def read(self, size: int = -1, /) -> bytes:
+        data = self._file.read(self.left if size < 0 else min(size, self.left))
+        self.left -= len(data)
+        return data
+
+
+def copy(source: Readable, target: Writable, progress: Callable[[int], object] | None = None) -> int:
     """Copy the rest of the source, and return the number of bytes."""
     copied = 0
     while piece := source.read(PIECE):
@@ -27,22 +42,24 @@ def copy(source: Readable, target: Writable) -> int:
             raise TypeError("the file gives text: open it with mode 'rb'")
         target.write(piece)
         copied += len(piece)
+        if progress:
+            progress(len(piece))
     return copied
 
 
-def save(source: RawFile, path: str | os.PathLike[str]) -> int:
+def save(source: Readable, path: str | os.PathLike[str], progress: Callable[[int], object] | None = None) -> int:
     """Download to a local file, which appears only when it is complete."""
     place = os.path.realpath(path)
     if os.path.isdir(place):
         raise IsADirectoryError(f"{os.fspath(path)} is a directory: name the file in it")
     if os.path.exists(place) and not os.path.isfile(place):
         with open(place, "wb") as device:
-            return copy(source, device)
+            return copy(source, device, progress)
     os.stat(os.path.dirname(place))
     descriptor, unfinished = tempfile.mkstemp(prefix=".gfs-", dir=os.path.dirname(place))
     try:
         with open(descriptor, "wb") as target:
-            copied = copy(source, target)
+            copied = copy(source, target, progress)
         mode = os.stat(place).st_mode & 0o777 if os.path.exists(place) else 0o666 & ~umask()
         os.chmod(unfinished, mode)
         os.replace(unfinished, place)

@@ -32,7 +32,7 @@ Task<> ObjectReader::request_piece() {
   left_ = {left_.offset + size, left_.size - size};
   Promise<Bytes> promise;
   ahead_.push_back({std::move(piece), promise.future()});
-  reads_.spawn(unfinished_ ? unfinished_->read(offset, size) : object_.content->read(offset, size),
+  reads_.spawn(unfinished_ ? unfinished_->read(offset, size) : object_.content->read(object_.begin + offset, size),
                [promise = std::move(promise)](Result<Bytes> bytes) mutable { promise.set(std::move(bytes)); });
 }
 

@@ -1,4 +1,4 @@
-// ObjectReader: reads a range of an object with read-ahead, and without the gaps of an appended file.
+// ObjectReader: reads a range of an object with read-ahead. The range counts from the first retained byte.
 //
 // It returns the last piece only after the master has confirmed that the file is unchanged. One thread.
 #pragma once

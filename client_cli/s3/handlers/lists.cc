@@ -1,6 +1,5 @@
 #include "client_cli/s3/handlers/lists.h"
 
-#include "base/log.h"
 #include "bus/codec/base64.h"
 #include "client_cli/s3/protocol/description.h"
 #include "client_cli/s3/protocol/text.h"
@@ -18,7 +17,19 @@ struct Listing {
   bool truncated = false;
 };
 
-Task<Listing> collect(Call& call, std::string top, ListQuery query, std::string after) {
+// A listing without the file would pass for complete. With an escaped name it would be out of order, and clients that
+// merge sorted listings would then skip or delete the neighbours.
+Result<> check_listable(const std::string& top, const std::string& key) {
+  const bool is_too_long = key.size() > bus::ListObjects::kKeyMax;
+  if (!is_too_long && is_utf8(key)) return {};
+  return reject(kKeyConflict, "{} has an entry that cannot be listed, because its key is {}; rename or move {}", top,
+                is_too_long ? "too long" : "not UTF-8", percent_encode(key, " /"));
+}
+
+enum class Listed : std::uint8_t { objects, buckets };
+
+Task<Listing> collect(Call& call, std::string top, ListQuery query, std::string after,
+                      Listed listed = Listed::objects) {
   Listing found{.last = std::move(after)};
   bus::ListObjects ask{.top = std::move(top), .prefix = query.prefix, .shallow = query.delimiter == "/"};
   do {
@@ -31,15 +42,12 @@ Task<Listing> collect(Call& call, std::string top, ListQuery query, std::string 
       const std::string common = query.group_of(entry.key);
       if (!common.empty()) entry.key = common;
       if (entry.key <= found.last) continue;
-      // Clients decode such a name to one that sorts elsewhere, and then skip or delete its neighbours.
-      if (!is_utf8(entry.key)) {
-        log::write_limited(log::Level::warn, "name_not_listed", {{"key", entry.key}, {"why", "it is not UTF-8"}});
-        continue;
-      }
+      if (listed == Listed::buckets && !is_utf8(entry.key)) continue;  // it is not a bucket
       if (found.size() == query.limit) {
         found.truncated = query.limit > 0;
         co_return found;
       }
+      co_await check_listable(ask.top, entry.key);
       found.last = entry.key;
       (common.empty() ? found.objects : found.groups).push_back(std::move(entry));
     }
@@ -99,8 +107,9 @@ Task<HttpResponse> list_buckets(Call& call) {
   const ListQuery query{call.parameter("prefix"), "/",
                         std::min(co_await call.number("max-buckets", kBucketsMax), kBucketsMax)};
   if (query.prefix.contains('/')) co_await reject(kInvalidArgument, "the name of a bucket has no slash");
+  std::string after = co_await position_of(call);
   Result<Listing> listed =
-      co_await collect(call, call.shared.settings.root, query, co_await position_of(call)).outcome();
+      co_await collect(call, call.shared.settings.root, query, std::move(after), Listed::buckets).outcome();
   if (!listed && listed.error().code == Code::not_found) listed = Listing();
   const Listing found = co_await std::move(listed);
   // Older clients know no pages, and would miss buckets.

@@ -104,16 +104,6 @@ Task<HttpResponse> respond_with_object(Call& call) {
   co_return co_await respond_with(call, std::move(object));
 }
 
-Task<HttpResponse> respond_with_unsynced(Call& call) {
-  Object object =
-      co_await call.require_object(call.target.bucket, call.target.key, client::VersionReader::Use::content);
-  if (object.appends) {
-    object.size = co_await object.content->include_unsynced();
-    object.description.clear();  // so that the ETag depends on the size
-  }
-  co_return co_await respond_with(call, std::move(object));
-}
-
 // The checksums of parts are not stored, and neither are sizes that vary too much.
 Result<> add_parts(XmlWriter& xml, const Call& call, const Object& object, const Description& description) {
   constexpr std::uint64_t kPageMax = 1000;
@@ -138,8 +128,6 @@ Result<> add_parts(XmlWriter& xml, const Call& call, const Object& object, const
 }  // namespace
 
 Task<HttpResponse> get_object(Call& call) { return repeat_after_races(call, &respond_with_object); }
-
-Task<HttpResponse> get_with_unsynced(Call& call) { return repeat_after_races(call, &respond_with_unsynced); }
 
 Task<HttpResponse> get_object_attributes(Call& call) {
   const Object object =

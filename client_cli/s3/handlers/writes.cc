@@ -168,12 +168,10 @@ Task<Object> find_copy_source(Call& call) {
   Object source = co_await call.require_object(name.bucket, name.key, client::VersionReader::Use::content);
   // The copy would not be marked as incomplete.
   const bus::WriteState& writes = source.content->found().writes;
-  if (writes.being_written && !source.appends && writes.quiet_ms < to_ms(client::VersionReader::kQuietMax))
+  if (writes.being_written && !source.appends && writes.quiet_ms < to_ms(client::kQuietMax))
     co_await fail(Code::unavailable, "{} is being written", source.key);
   if (evaluate(call.http.headers, etag_of(source), source.mtime_ms, "x-amz-copy-source-") != Precondition::holds)
     co_await reject(kPreconditionFailed, "a condition on the source does not hold");
-  // The caller may delete or replace the source next.
-  if (source.appends) source.size = co_await source.content->include_unsynced();
   co_return source;
 }
 

@@ -114,7 +114,7 @@ Result<> Upload::check_alive() const {
 Task<std::optional<std::uint64_t>> Upload::claim_slot(std::uint64_t number, std::uint64_t size) {
   const std::uint64_t slot = co_await agree_on_slot_size(number, size);
   if (slot == 0 || size > slot || slot > kObjectMax / number) co_return std::nullopt;
-  // After a short part, completion copies anyway, and the holes between further slots would count against a quota.
+  // After a short part, completion copies anyway.
   if (size < slot) {
     const std::optional<Part> before =
         decode_part(co_await call_->objects.look(fmt::format("{}/part-{}", directory(), number - 1)));

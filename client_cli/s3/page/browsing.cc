@@ -45,13 +45,12 @@ Task<HttpResponse> explain_writer(Visit& visit, std::string path, Task<HttpRespo
   client::VersionReader reader(*visit.call.filesystem, path);
   const bus::MountLook ask{.path = path};
   const Result<> found = co_await reader.open_now(ask, client::VersionReader::Use::attributes).outcome();
-  if (found && client::is_being_rewritten(reader.found().writes))
-    co_await reject(kBeingWritten, "another program is writing {}", path);
+  if (found && reader.found().writes.rewritten) co_await reject(kBeingWritten, "another program is writing {}", path);
   co_return std::move(response);
 }
 
 Task<HttpResponse> describe_version(Visit& visit, std::string path) {
-  const Object found = co_await visit.require(path, client::VersionReader::Use::attributes);
+  const Object found = co_await visit.require(path, client::VersionReader::Use::following);
   Json json = entry_json(visit, path, found, found.kind == Object::Kind::directory);
   json["is_log"] = found.appends;
   json["is_incomplete"] = found.kind == Object::Kind::file && found.content->found().writes.being_written;
@@ -59,10 +58,10 @@ Task<HttpResponse> describe_version(Visit& visit, std::string path) {
 }
 
 Task<HttpResponse> read_piece(Call& call) {
-  const Object file = co_await call.require_object({}, call.target.key, client::VersionReader::Use::content);
+  const Object file = co_await call.require_object({}, call.target.key, client::VersionReader::Use::following);
   const bus::MountLook::Reply& found = file.content->found();
-  const std::uint64_t size = file.appends ? co_await file.content->include_unsynced() : file.size;
-  const std::uint64_t begin = std::min(found.begin - found.expired_gaps, size);
+  const std::uint64_t size = file.begin + file.size;
+  const std::uint64_t begin = file.begin;
   const std::uint64_t wanted = co_await call.number("offset", size - std::min(size, Buffers::kSmallPiece));
   const std::uint64_t offset = std::clamp(wanted, begin, size);
   const Bytes piece = co_await file.content->read(offset, std::min(size - offset, Buffers::kSmallPiece));
@@ -139,13 +138,13 @@ Task<HttpResponse> list_directory(Visit& visit) {
 
 Task<HttpResponse> describe_entry(Visit& visit) {
   const std::string path = co_await visit.path();
-  co_return co_await explain_writer(visit, path, describe_version(visit, path));
+  co_return co_await describe_version(visit, path);
 }
 
 Task<HttpResponse> read_text(Visit& visit) {
   const std::string path = co_await visit.path();
   co_await visit.aim_at(path);
-  co_return co_await explain_writer(visit, path, repeat_after_races(visit.call, &read_piece));
+  co_return co_await repeat_after_races(visit.call, &read_piece);
 }
 
 Task<HttpResponse> serve_file(Visit& visit) {
@@ -153,7 +152,7 @@ Task<HttpResponse> serve_file(Visit& visit) {
   const bool is_download = visit.has("download");
   co_await visit.aim_at(path);
   visit.call.target.query.clear();
-  HttpResponse response = co_await explain_writer(visit, path, get_with_unsynced(visit.call));
+  HttpResponse response = co_await explain_writer(visit, path, get_object(visit.call));
   make_inert(response, visit.call.target.key, is_download);
   co_return response;
 }

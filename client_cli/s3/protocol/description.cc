@@ -94,8 +94,9 @@ void Description::add_checksum_headers(Fields& response) const {
 std::string etag_of(const bus::ListObjects::Entry& entry) {
   if (const std::optional<Description> stored = Description::decode(entry.description)) return stored->etag();
   // A restore brings back old times, but not old bytes.
-  const std::string state = fmt::format("{} {} {} {} {}", entry.epoch, entry.version.inode, entry.size, entry.mtime_ms,
-                                        entry.version.ctime_ns);
+  std::string state = fmt::format("{} {} {} {} {}", entry.epoch, entry.version.inode, entry.size, entry.mtime_ms,
+                                  entry.version.ctime_ns);
+  if (entry.begin > 0) state += fmt::format(" {}", entry.begin);
   return Description{.md5 = digest(Algorithm::md5, state), .parts = 1}.etag();
 }
 

@@ -1,4 +1,5 @@
 // The Target for a directory of a cluster.
+#include "client_cli/client/addresses.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/inode_xattrs.h"
 #include "client_cli/client/io/open_file.h"
@@ -16,7 +17,9 @@ class ClusterLog final : public LogSink {
  public:
   explicit ClusterLog(std::unique_ptr<client::LogWriter> writer) : writer_(std::move(writer)) {}
   std::uint64_t end() const override { return writer_->end(); }
-  Task<> append(std::uint64_t offset, Bytes bytes) override { return writer_->append(offset, std::move(bytes)); }
+  Task<> append(client::Written piece) override {
+    return writer_->append(piece.offset, std::move(piece.bytes), piece.gaps);
+  }
   Task<> sync() override { return writer_->sync(); }
 
  private:
@@ -94,6 +97,10 @@ class ClusterTarget final : public Target {
     std::unique_ptr<client::LogWriter> writer = co_await client::LogWriter::open(filesystem_, tree_.path(name));
     co_return std::make_unique<ClusterLog>(std::move(writer));
   }
+  Task<std::unique_ptr<Content>> read_log(std::string name) override {
+    std::shared_ptr<client::File> file = co_await client::open_by_address(filesystem_, tree_.path(name));
+    co_return std::make_unique<ClusterFile>(filesystem_, std::move(file));
+  }
   Task<std::unique_ptr<NewFile>> create(NewFile::Settings settings) override {
     settings.name = tree_.path(settings.name);
     co_return std::make_unique<NewClusterFile>(filesystem_, settings);
@@ -120,7 +127,7 @@ class ClusterTarget final : public Target {
   }
   Task<> complete(std::string name) override {
     const bus::FileInfo file = co_await filesystem_.stat_at_master(tree_.path(name));
-    const bus::SetSize ask{file.inode, file.size, true, bus::SetSize::kNowhere, true, epoch_};
+    const bus::SetSize ask{file.inode, file.end_address(), true, bus::SetSize::kNowhere, true, epoch_};
     (void)co_await context().master.change_aside(ask, "close " + file.path, context().deadline());
   }
 

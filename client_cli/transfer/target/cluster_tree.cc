@@ -5,6 +5,7 @@
 #include "base/encoding/hash64.h"
 #include "base/escape.h"
 #include "bus/messages/client/inode.h"
+#include "client_cli/client/addresses.h"
 #include "client_cli/client/block_sums.h"
 #include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/inode_xattrs.h"
@@ -44,8 +45,10 @@ Entry entry_of(std::string name, const bus::FileInfo& info) {
   return {std::move(node), info.begin, info.appends, info.packed, info.incomplete, info.xattrs};
 }
 
-Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std::string path) {
-  Result<std::shared_ptr<client::File>> file = co_await filesystem.open(path, Filesystem::Open::read).outcome();
+Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std::string path, Positions positions) {
+  auto opening = positions == Positions::offsets ? filesystem.open(path, Filesystem::Open::read)
+                                                 : client::open_by_address(filesystem, path);
+  Result<std::shared_ptr<client::File>> file = co_await std::move(opening).outcome();
   if (file && client::has_lost_end(**file))
     co_await fail(client::lost_data_error(fmt::format("the last chunk of {} is lost", path)));
   // The other side may have the bytes that are missing here.
@@ -62,6 +65,13 @@ Task<std::unique_ptr<ClusterFile>> ClusterFile::open(Filesystem& filesystem, std
   co_return fail(std::move(file));
 }
 
+const client::FileMap& ClusterFile::map() const { return static_cast<const client::OpenFile&>(*file_).map(); }
+
+std::uint64_t ClusterFile::rest_of_chunk(std::uint64_t offset, std::uint64_t chunk_size) const {
+  const client::FileMap::Run run = map().locate(offset);
+  return std::min(run.size, chunk_size - run.offset % chunk_size);
+}
+
 Task<Bytes> ClusterFile::read(std::uint64_t offset, std::uint64_t size) {
   const std::uint64_t expected = std::min(size, this->size() - std::min(this->size(), offset));
   Bytes bytes = co_await file_->read(offset, size);
@@ -70,23 +80,26 @@ Task<Bytes> ClusterFile::read(std::uint64_t offset, std::uint64_t size) {
 }
 
 Task<bool> ClusterFile::wait_for_more(std::uint64_t offset) {
-  const std::uint64_t chunk_size = filesystem_.chunk_size();
-  client::ChunkAt at{info().inode, static_cast<std::uint32_t>(offset / chunk_size), info().path};
-  return filesystem_.parts().reader.wait_for_more(std::move(at), offset % chunk_size, kLongPoll);
+  const std::uint64_t chunk_size = filesystem_.chunk_size(), address = map().locate(offset).offset;
+  client::ChunkAt at{info().inode, static_cast<std::uint32_t>(address / chunk_size), info().path};
+  return filesystem_.parts().reader.wait_for_more(std::move(at), address % chunk_size, kLongPoll);
 }
 
 Task<client::FileMap> ClusterFile::gaps() {
   const bus::MountLook ask{.inode = info().inode, .wants = bus::MountLook::kGaps};
-  const bus::MountLook::Reply reply = co_await ask_leader(filesystem_, ask, "stat " + info().path);
-  co_return client::FileMap(filesystem_.chunk_size(), reply.gaps, reply.begin, reply.expired_gaps);
+  bus::MountLook::Reply reply = co_await ask_leader(filesystem_, ask, "stat " + info().path);
+  co_await client::complete_gaps(&filesystem_.parts().context, &reply);
+  co_return client::map_of(chunk_size(), reply);
 }
 
 // A chunkserver hashes the blocks. A block is read only if the server has no hash for exactly its part of the range.
 Task<std::vector<std::uint64_t>> ClusterFile::hashes(std::uint64_t offset, std::uint64_t size) {
   client::BlockSums sums;
   bool usable = false;
-  if (size > kBlock && !info().packed) {
-    sums = co_await client::block_sums(*file_, static_cast<std::uint32_t>(offset / filesystem_.chunk_size()), true);
+  const std::uint64_t address = map().locate(offset).offset;
+  const bool starts_chunk = address % chunk_size() == 0 && size <= rest_of_chunk(offset, chunk_size());
+  if (size > kBlock && starts_chunk && !info().packed) {
+    sums = co_await client::block_sums(*file_, static_cast<std::uint32_t>(address / chunk_size()), true);
     usable = !sums.packed && sums.hashes.size() == (sums.length + kBlock - 1) / kBlock;
   }
   std::vector<std::uint64_t> all;

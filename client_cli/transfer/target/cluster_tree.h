@@ -19,19 +19,25 @@ class ClusterFile final : public Content {
  public:
   ClusterFile(Filesystem& filesystem, std::shared_ptr<client::File> file)
       : filesystem_(filesystem), file_(std::move(file)) {}
+  // The two differ only in a log (bus/files/file_map.h).
+  enum class Positions : std::uint8_t { offsets, addresses };
   // Opens the file at an absolute path for reading. Returns null if there is none, or if the path contains a link.
-  static Task<std::unique_ptr<ClusterFile>> open(Filesystem& filesystem, std::string path);
+  static Task<std::unique_ptr<ClusterFile>> open(Filesystem& filesystem, std::string path,
+                                                 Positions positions = Positions::offsets);
 
   client::File& file() const { return *file_; }
   std::uint64_t chunk_size() const { return filesystem_.chunk_size(); }
   const bus::FileInfo& info() const { return file_->info(); }
   // Waits until the chunk at `offset` may have grown beyond that offset. Returns false after a time without news.
   Task<bool> wait_for_more(std::uint64_t offset);
+  // Translates the positions of this object to addresses.
+  const client::FileMap& map() const;
   // Returns the gaps that the file has now.
   Task<client::FileMap> gaps();
 
   std::uint64_t begin() const override { return info().begin; }
   std::uint64_t size() const override { return file_->size(); }
+  std::uint64_t rest_of_chunk(std::uint64_t offset, std::uint64_t chunk_size) const override;
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size) override;
   Task<std::vector<std::uint64_t>> hashes(std::uint64_t offset, std::uint64_t size) override;
   Task<> write(std::uint64_t offset, Bytes bytes) override { return file_->write(offset, std::move(bytes)); }
@@ -53,8 +59,9 @@ class ClusterTree {
   Task<std::uint64_t> count_files(std::string directory);
   Task<Xattrs> xattrs(std::string name);
 
-  Task<std::unique_ptr<ClusterFile>> open(const std::string& name) {
-    return ClusterFile::open(filesystem_, path(name));
+  Task<std::unique_ptr<ClusterFile>> open(const std::string& name,
+                                          ClusterFile::Positions positions = ClusterFile::Positions::offsets) {
+    return ClusterFile::open(filesystem_, path(name), positions);
   }
   // Returns the present path of a file, or "" if it has none that this client may see.
   Task<std::string> path_of_file(InodeId inode);

@@ -1,4 +1,6 @@
 // The Target for a tree on this machine.
+#include <sstream>
+
 #include "client_cli/transfer/target/disk_tree.h"
 
 namespace gfs::transfer {
@@ -16,17 +18,36 @@ Task<Value> on_worker(DiskWorkers* worker, std::shared_ptr<Object> object, Funct
   co_return co_await worker->run<Value>(std::move(work));
 }
 
+// What the copy of a log lacks, because it expired before it was copied. Zeros in its place would pass for data.
+struct Missed {
+  static constexpr const char* kKey = "gfs.missed";  // the extended attribute, with both numbers
+  static Missed in(Xattrs xattrs) {
+    Missed missed;
+    std::istringstream text(xattrs[kKey]);
+    return text >> missed.bytes >> missed.until && missed.bytes <= missed.until ? missed : Missed();
+  }
+  std::uint64_t bytes = 0;
+  std::uint64_t until = 0;  // the log's offset after the last of them
+};
+
 class DiskContent final : public Content, public LogSink {
  public:
   DiskContent(DiskWorkers* worker, std::shared_ptr<DiskTree> tree, std::shared_ptr<SparseFile> file, std::uint64_t size)
       : worker_(worker), tree_(std::move(tree)), file_(std::move(file)), size_(size) {}
 
-  std::uint64_t size() const override { return size_; }
+  // From now on, this object is only read or appended to, and its positions are those of the log.
+  void use_as_log(std::string name, Missed missed) {
+    name_ = std::move(name);
+    missed_ = missed;
+  }
+
+  std::uint64_t begin() const override { return missed_.until; }
+  std::uint64_t size() const override { return size_ + missed_.bytes; }
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size) override {
-    return on_worker(worker_, file_, &SparseFile::read, offset, size);
+    return on_worker(worker_, file_, &SparseFile::read, offset - missed_.bytes, size);
   }
   Task<std::vector<std::uint64_t>> hashes(std::uint64_t offset, std::uint64_t size) override {
-    return on_worker(worker_, file_, &SparseFile::hashes, offset, size);
+    return on_worker(worker_, file_, &SparseFile::hashes, offset - missed_.bytes, size);
   }
   Task<> write(std::uint64_t offset, Bytes bytes) override {
     co_await on_worker(worker_, tree_, &DiskTree::write, file_, offset, bytes);
@@ -46,15 +67,34 @@ class DiskContent final : public Content, public LogSink {
     co_await std::move(done);
   }
 
-  std::uint64_t end() const override { return size_; }
-  Task<> append(std::uint64_t offset, Bytes bytes) override { return write(offset, std::move(bytes)); }
+  std::uint64_t end() const override { return size(); }
+  Task<> append(client::Written piece) override {
+    if (piece.missed > 0) co_await skip(piece.missed);
+    co_await write(piece.offset - missed_.bytes, std::move(piece.bytes));
+  }
 
  private:
+  // The attribute reaches the disk after the earlier bytes, and before the later ones. A file system without extended
+  // attributes gets a hole, because the size is its only record of the position.
+  Task<> skip(std::uint64_t bytes) {
+    const Missed missed{missed_.bytes + bytes, end() + bytes};
+    const std::string key = Missed::kKey;
+    const std::optional<std::string> value = fmt::format("{} {}", missed.bytes, missed.until);
+    co_await sync();
+    Result<> stored = co_await on_worker(worker_, tree_, &DiskTree::set_xattr, name_, key, value).outcome();
+    if (!stored && stored.error().code == Code::refused) co_return;
+    co_await std::move(stored);
+    missed_ = missed;
+    co_await sync();
+  }
+
   DiskWorkers* const worker_;
   const std::shared_ptr<DiskTree> tree_;
   const std::shared_ptr<SparseFile> file_;
   std::uint64_t size_;
   std::uint64_t synced_ = size_;
+  std::string name_;  // of a log
+  Missed missed_;
 };
 
 struct NewDiskFile final : NewFile {
@@ -90,12 +130,23 @@ class DiskTarget final : public Target {
     const std::uint64_t size = co_await on_worker(worker_.get(), file, &SparseFile::size);
     co_return std::make_unique<DiskContent>(worker_.get(), tree_, std::move(file), size);
   }
+  template <class Interface>
+  Task<std::unique_ptr<Interface>> open_as_log(std::string name, bool write) {
+    std::unique_ptr<DiskContent> file = co_await open_file<DiskContent>(name, write);
+    const Missed missed = Missed::in(co_await call(&DiskTree::xattrs, name));
+    file->use_as_log(std::move(name), missed);
+    co_return std::unique_ptr<Interface>(std::move(file));
+  }
   Clocks now() const { return {executor_.wall_now(), to_ms(executor_.now().time_since_epoch())}; }
 
   Task<std::optional<Entry>> find(std::string name) override { return call(&DiskTree::find, name); }
   Task<Page> list(std::string directory, std::string after) override { return call(&DiskTree::list, directory, after); }
   Task<std::uint64_t> count_files(std::string directory) override { return call(&DiskTree::count_files, directory); }
-  Task<Xattrs> xattrs(std::string name) override { return call(&DiskTree::xattrs, name); }
+  Task<Xattrs> xattrs(std::string name) override {
+    Xattrs all = co_await call(&DiskTree::xattrs, name);
+    all.erase(Missed::kKey);
+    co_return all;
+  }
   Task<Identity> identify() override { return call(&DiskTree::identify); }
   Task<> prepare() override { return call(&DiskTree::prepare); }
   void distrust_cache() override { tree_->distrust_cache(); }
@@ -103,7 +154,8 @@ class DiskTarget final : public Target {
   bus::Attributes storable(const Entry& entry) const override { return tree_->storable(entry); }
 
   Task<std::unique_ptr<Content>> open(std::string name, bool write) override { return open_file<Content>(name, write); }
-  Task<std::unique_ptr<LogSink>> open_log(std::string name) override { return open_file<LogSink>(name, true); }
+  Task<std::unique_ptr<LogSink>> open_log(std::string name) override { return open_as_log<LogSink>(name, true); }
+  Task<std::unique_ptr<Content>> read_log(std::string name) override { return open_as_log<Content>(name, false); }
   Task<std::unique_ptr<NewFile>> create(NewFile::Settings settings) override {
     auto made = std::make_unique<NewDiskFile>();
     std::tie(made->worker, made->tree) = std::pair(worker_.get(), tree_);

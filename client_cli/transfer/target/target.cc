@@ -7,10 +7,11 @@
 namespace gfs::transfer {
 
 Task<bool> same_bytes(Content& one, Content& other, std::uint64_t end, std::uint64_t chunk_size) {
-  for (std::uint64_t at = std::max(one.begin(), other.begin()); at < end; at += chunk_size) {
-    const std::uint64_t size = std::min(chunk_size, end - at);
+  for (std::uint64_t at = std::max(one.begin(), other.begin()); at < end;) {
+    const std::uint64_t size = std::min(one.rest_of_chunk(at, chunk_size), end - at);
     const std::vector<std::uint64_t> hashes = co_await one.hashes(at, size);
     if (hashes != co_await other.hashes(at, size)) co_return false;
+    at += size;
   }
   co_return true;
 }

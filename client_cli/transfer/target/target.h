@@ -78,9 +78,13 @@ class Content {
   virtual ~Content() = default;
   virtual std::uint64_t begin() const { return 0; }  // the bytes before this offset have expired
   virtual std::uint64_t size() const = 0;
-  // Holes and gaps read as zeros.
+  // Returns the number of bytes from an offset to the end of its chunk.
+  virtual std::uint64_t rest_of_chunk(std::uint64_t offset, std::uint64_t chunk_size) const {
+    return chunk_size - offset % chunk_size;
+  }
+  // Holes read as zeros.
   virtual Task<Bytes> read(std::uint64_t offset, std::uint64_t size) = 0;
-  // Returns the hash64 of each block of a range that starts at the beginning of a chunk and ends in that chunk.
+  // Returns the hash64 of each block of a range. A cluster need not read a range that is the start of a chunk.
   virtual Task<std::vector<std::uint64_t>> hashes(std::uint64_t offset, std::uint64_t size) = 0;
   // Several writes may be in progress.
   virtual Task<> write(std::uint64_t offset, Bytes bytes) = 0;
@@ -93,12 +97,15 @@ class Content {
 Task<bool> same_bytes(Content& one, Content& other, std::uint64_t end, std::uint64_t chunk_size);
 
 // The copy of a log. It must be opened again after any error.
+//
+// In a cluster its positions are the log's addresses (client/log_copy.h). On a disk they are the log's offsets, although the
+// file leaves out the bytes that expired before they were copied.
 class LogSink {
  public:
   virtual ~LogSink() = default;
   virtual std::uint64_t end() const = 0;
-  // `offset` is end() or the start of a later chunk. A later call may report the failure of this one.
-  virtual Task<> append(std::uint64_t offset, Bytes bytes) = 0;
+  // The piece is at end() or at the start of a later chunk. A later call may report the failure of this one.
+  virtual Task<> append(client::Written piece) = 0;
   virtual Task<> sync() = 0;
 };
 
@@ -142,6 +149,8 @@ class Target {
   // With `write`, a missing file is created.
   virtual Task<std::unique_ptr<Content>> open(std::string name, bool write) = 0;
   virtual Task<std::unique_ptr<LogSink>> open_log(std::string name) = 0;
+  // Opens the copy of a log for reading, with the positions of a LogSink. It begins after the last bytes that it has missed.
+  virtual Task<std::unique_ptr<Content>> read_log(std::string name) = 0;
   virtual Task<std::unique_ptr<NewFile>> create(NewFile::Settings settings) = 0;
   // Stores each file atomically. The paths are names.
   virtual Task<std::vector<Result<>>> store(std::vector<Filesystem::SmallFile> files) = 0;

@@ -39,7 +39,7 @@ class Appender:
         self.layout: Body | None = None  # of the chunk that takes appends now; None: ask the master
         self.now_ms = 0                  # the master's time when it was asked for the layout
         self.located = 0.0               # our time then
-        self.size = 0                    # of the file, up to the end of our last record
+        self.size = 0                    # the address at which our last record ends
 
     def __enter__(self) -> "Appender":
         return self
@@ -74,9 +74,7 @@ class Appender:
             try:
                 done, _ = self.client.call(primary_of(layout)["control"], "chunk.append", ask, frame, request,
                                            ticket=layout.get("ticket", ""))
-                offset = int(done["index"] * self.client.chunk_size + done["offset"])
-                self.size = max(self.size, offset + len(frame))
-                return offset
+                break
             except GfsError as error:
                 if error.code == "sealed":  # the chunk is full and does not have the record
                     self.layout, failed, unreachable, unknown = None, 0, NOBODY, None
@@ -88,6 +86,12 @@ class Appender:
                 if error.code in ANOTHER_LAYOUT:
                     self.layout, failed = None, layout["version"]
                     unreachable = layout["primary"] if error.code == "unreachable" else NOBODY
+        address = int(done["index"] * self.client.chunk_size + done["offset"])
+        self.size = max(self.size, address + len(frame))
+        if done["index"] == layout["index"]:
+            return address - int(layout.get("gaps", 0))
+        # A repeat has found the record in an earlier chunk.
+        return address - int(self.client.ask("master.list_gaps", {"inode": self.inode, "from": address})["before"])
 
     def sync(self) -> None:
         """Returns when all records appended so far are on the disks of all members, and in the file's size."""

@@ -10,6 +10,7 @@ import zmq
 from . import events, reading
 from .appending import Appender
 from .keys import Keys
+from .offsets import with_offsets
 from .pauses import LATER, Pauses
 from .wire import NOBODY, Body, GfsError, Link, Request
 
@@ -61,14 +62,14 @@ class Client:
 
     def stat(self, path: str) -> Any:
         """{path, type (1 file, 2 directory), size, replicas, chunks, mtime_ms, inode, ack}"""
-        return self.ask("master.stat", {"path": path})
+        return with_offsets(self.ask("master.stat", {"path": path}))
 
     def ls(self, path: str = "/") -> Iterator[Any]:
         """The entries of a directory by name, each as stat() returns it."""
         after = ""
         while True:
             page = self.ask("master.list", {"path": path, "after": after})
-            yield from page["entries"]
+            yield from map(with_offsets, page["entries"])
             if not page["more"]:
                 return
             after = page["entries"][-1]["path"].rsplit("/", 1)[1]
@@ -81,16 +82,17 @@ class Client:
         return self.change("master.make_directory", {"path": path, "parents": True})
 
     def rename(self, source: str, target: str, replace: bool = False) -> Any:
-        return self.change("master.rename", {"source": source, "target": target, "replace": replace})
+        return with_offsets(self.change("master.rename", {"source": source, "target": target, "replace": replace}))
 
     def remove(self, path: str, recursive: bool = False) -> Any:
         return self.change("master.remove", {"path": path, "recursive": recursive})
 
     # ---- bytes
 
-    def read(self, path: str, offset: int = 0, size: int | None = None) -> bytes:
-        """Bytes by position, to the end if `size` is None. Gaps that were never written are zeros."""
-        return reading.read(self, self.stat(path), offset, size)
+    def read(self, path: str, offset: int | None = None, size: int | None = None) -> bytes:
+        """Bytes from `offset` or the first one that is kept, to the end if `size` is None. Holes are zeros."""
+        info = self.stat(path)
+        return reading.read(self, info, info["begin"] if offset is None else offset, size)
 
     def records(self, path: str, offset: int = 0, end: int | None = None) -> Iterator[reading.Record]:
         """The records that begin in [offset, end), in order; to the present end of the file if `end` is None."""

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Iterable, Iterator
 
 import zmq
 
+from .offsets import with_offsets
 from .pauses import LATER
 from .wire import EVENT, FRAME_MAX, Body, GfsError, neighbour, unpack
 
@@ -106,7 +107,7 @@ class Subscription:
             return
         self.looked_at = reply["next"]
         if reply["count"] > 0:
-            self.waiting.extend(Event(one) for one in unpack(payload)["events"])
+            self.waiting.extend(Event(with_offsets(one, "length")) for one in unpack(payload)["events"])
 
     def acknowledge(self) -> None:
         """Moves the cursor after the last delivered event: all of them were handled."""
@@ -138,4 +139,4 @@ def notices(context: "zmq.Context[Any]", address: str, prefixes: Iterable[str],
         while socket.poll(None if silence is None else int(silence * 1000)):
             frames = socket.recv_multipart()
             if len(frames) == 3 and frames[0].startswith(wanted) and unpack(frames[1]).get("type") == EVENT:
-                yield frames[0].decode(errors="surrogateescape"), Event(unpack(frames[2]))
+                yield frames[0].decode(errors="surrogateescape"), Event(with_offsets(unpack(frames[2]), "length"))

@@ -4,6 +4,7 @@ import random
 from typing import TYPE_CHECKING, Iterator, NamedTuple
 
 from .checksum import BLOCK, pieces
+from .offsets import address_of
 from .pauses import Pauses
 from .records import next_record
 from .wire import Body, GfsError
@@ -26,6 +27,8 @@ class Piece(NamedTuple):
     bytes: bytes  # as far as they are committed
     length: int   # of the chunk at the moment; 0: it was never written
     more: bool    # there are chunks after it
+    sealed: bool = False
+    gaps: int = 0  # before the chunk
 
 
 def read_chunk(client: "Client", inode: int, index: int, offset: int, size: int) -> Piece:
@@ -50,7 +53,7 @@ def read_chunk(client: "Client", inode: int, index: int, offset: int, size: int)
                     raise GfsError("corrupt", f"{chunk}: bytes from {member['control']} do not match their checksums")
                 if reply["version"] > layout["version"]:  # it may belong to another file by now
                     raise GfsError("stale_version", f"{chunk} has version {reply['version']} by now")
-                return Piece(data, reply["length"], more)
+                return Piece(data, reply["length"], more, reply["sealed"], layout.get("gaps", 0))
             except GfsError as error:
                 last = error
                 unsure = unsure or error.code == "unavailable"
@@ -68,7 +71,7 @@ def size_of(client: "Client", info: Body) -> int:
     while last >= 0:
         piece = read_chunk(client, info["inode"], last, 0, 0)
         if piece.length > 0:
-            return max(int(info["size"]), int(last * client.chunk_size + piece.length))
+            return max(int(info["size"]), int(last * client.chunk_size - piece.gaps + piece.length))
         last -= 1
     return int(info["size"])
 
@@ -78,19 +81,25 @@ def read(client: "Client", info: Body, offset: int, size: int | None) -> bytes:
     if size is not None:
         end = min(end, offset + size)
     data = bytearray()
-    while offset < end:
-        index, begin = divmod(offset, client.chunk_size)
-        wanted = min(READ_MAX - begin % BLOCK, client.chunk_size - begin, end - offset)
-        data += read_chunk(client, info["inode"], index, begin, wanted).bytes.ljust(wanted, b"\0")
-        offset += wanted
+    address = address_of(client, info["inode"], offset)
+    while offset + len(data) < end:
+        index, begin = divmod(address, client.chunk_size)
+        wanted = min(READ_MAX - begin % BLOCK, client.chunk_size - begin, end - offset - len(data))
+        piece = read_chunk(client, info["inode"], index, begin, wanted)
+        if piece.sealed and len(piece.bytes) < wanted:  # the rest of the chunk is a gap
+            data += piece.bytes
+            address = (index + 1) * client.chunk_size
+        else:
+            data += piece.bytes.ljust(wanted, b"\0")
+            address += wanted
     return bytes(data)
 
 
 def records(client: "Client", info: Body, offset: int, end: int | None) -> Iterator[Record]:
     """A record lies in one chunk. What follows the last record of a sealed chunk is a gap."""
-    index, begin = divmod(offset, client.chunk_size)
+    index, begin = divmod(address_of(client, info["inode"], offset), client.chunk_size)
     more = True
-    while more and (end is None or index * client.chunk_size < end):
+    while more:
         data, looked = b"", 0  # bytes of the chunk from `begin` on; no record begins before `looked`
         while True:
             at = begin + len(data)
@@ -103,7 +112,7 @@ def records(client: "Client", info: Body, offset: int, end: int | None) -> Itera
                 found, looked = next_record(data, looked)
                 if found is None:
                     break
-                base = index * client.chunk_size + begin
+                base = index * client.chunk_size - piece.gaps + begin
                 if end is not None and base + found[0] >= end:
                     return
                 yield Record(base + found[0], base + looked, found[1])

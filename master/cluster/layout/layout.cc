@@ -22,6 +22,7 @@ Layout::Layout(const MasterState& state, Journal& journal, ServerTable& servers,
                  {settings.epoch, settings.cut_max}),
       writers(state.names(), endpoint.executor()),
       purges(state, placer, endpoint.executor()),
+      holes(state, journal, servers, orders, active, endpoint),
       state_(state),
       servers_(servers) {
   restores.start(endpoint.executor().now());

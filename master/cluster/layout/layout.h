@@ -6,6 +6,7 @@
 //   ActiveVersions   what the primaries answered                 CopyOnWrite      own copies of shared chunks
 //   Reconfigurer     logs the next configuration                 Truncation       cuts files
 //   MemberFailures   reports about members that fail             WaitingWriters   writers that schedules yield to
+//                                                                HoleSurvey       what sparse chunks store
 //
 // Each part uses only parts above it, or to its left. Clients talk to LayoutService, which has no state of its own.
 //
@@ -17,6 +18,7 @@
 #include "master/cluster/layout/chunk_placer.h"
 #include "master/cluster/layout/copy_on_write.h"
 #include "master/cluster/layout/file_freezer.h"
+#include "master/cluster/layout/hole_survey.h"
 #include "master/cluster/layout/purge_wait.h"
 #include "master/cluster/layout/truncation.h"
 #include "master/cluster/layout/waiting_writers.h"
@@ -58,6 +60,7 @@ struct Layout {
   Truncation truncation;
   WaitingWriters writers;
   PurgeWait purges;
+  HoleSurvey holes;
 
  private:
   std::size_t records() const;

@@ -12,6 +12,7 @@
 #include "master/cluster/layout/lost_uploads.h"
 #include "master/cluster/layout/min_length.h"
 #include "master/log/monitoring/counters.h"
+#include "master/state/holes/file_holes.h"
 #include "master/state/namespace/rules.h"
 #include "master/state/namespace/xattrs.h"
 #include "master/state/packs/pack_ranges.h"
@@ -26,11 +27,28 @@ constexpr int kRoundsMax = 4, kEndRoundsMax = 8;
 constexpr Duration kSealTime = 10s;
 constexpr Duration kPadAgain = 100ms;
 
+// Only chunks beyond the size count before they are measured. Those of a log are allocated one by one.
+bool is_near_quota(const MasterState& state, InodeId file, std::uint32_t index) {
+  const std::uint64_t chunks_at_once = index == 0 ? 2 : 1024;  // new files need not wait for each other
+  const Result<const Inode*> inode = state.names().file(file);
+  if (!inode || (*inode)->appends || index * state.chunk_size() < (*inode)->size) return false;
+  const std::optional<std::uint64_t> room = quota_room(state.names(), file);
+  return room && *room < unsynced_bytes(state, file) + chunks_at_once * state.chunk_size();
+}
+
 // Until the new size is logged, a reader would take such a chunk for a damaged one (min_length.cc).
 bool is_cutting_sealed_chunk(const MasterState& state, InodeId file) {
   const UnfinishedCuts::Cut* cut = state.cuts().find(file);
   const std::optional<Chunk> chunk = cut != nullptr ? state.chunks().find(cut->chunk) : std::nullopt;
   return chunk && chunk->sealed;
+}
+
+// Copies, and the logs of earlier releases, have no recorded kind. Their content shows it.
+bus::AppendKind kind_held(const Inode& file, bus::LocateForAppend::FirstBytes first_bytes) {
+  using enum bus::LocateForAppend::FirstBytes;
+  if (file.append_kind != bus::AppendKind::unknown) return file.append_kind;
+  if (first_bytes == record) return bus::AppendKind::records;
+  return first_bytes == other && file.appends ? bus::AppendKind::raw : bus::AppendKind::unknown;
 }
 
 }  // namespace
@@ -63,7 +81,10 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
   bus::LocateForRead::Reply reply;
   reply.begin = state_.names().retention().begin(ask.inode);
   reply.size = inode->size;
+  reply.gaps = state_.gaps_before(ask.inode, reply.size);
+  reply.expired_gaps = state_.gaps_before(ask.inode, reply.begin);
   reply.chunks = inode->chunks;
+  reply.next = state_.chunks().next(ask.inode, std::uint64_t{ask.first} + count).value_or(inode->chunks);
   reply.loss_stamp = state_.loss_stamp(ask.inode);
   reply.truncation = layout_.truncation.last_begun(ask.inode);
   Result<> settled;
@@ -74,7 +95,7 @@ Task<bus::LocateForRead::Reply> LayoutService::locate_for_read(bus::LocateForRea
     Result<> readable = check_readable(handle, chunk);
     // Nobody can have written to it, and perhaps no server has made it yet.
     if (readable && chunk.configuration.unwritten) continue;
-    bus::ChunkLayout& one = reply.layout.emplace_back(describe(chunk, handle, true));
+    bus::ChunkLayout& one = reply.layout.emplace_back(describe(ask.inode, chunk, handle, true));
     some = some || readable;
     if (part && one.index == 0) one.set_part(part->offset, part->size);
     if (!one.packed && awaits_members(handle, chunk) && !MUTANT("doubt_hides_synced_data"))
@@ -100,7 +121,7 @@ Task<bus::LocatePacked::Reply> LayoutService::locate_packed(bus::LocatePacked as
     const Chunk chunk = *state_.chunks().find(range.pack);
     std::erase_if(range.files, [this](const auto& one) { return layout_.copies.delays_readers(one.info.inode, 0); });
     if (range.files.empty() || !check_readable(range.pack, chunk)) continue;
-    bus::ChunkLayout layout = describe(chunk, range.pack, true);
+    bus::ChunkLayout layout = describe({}, chunk, range.pack, true);
     layout.set_part(range.begin, range.end - range.begin);
     add_ticket(layout, caller, false);
     if (located_) located_(range.pack);
@@ -137,6 +158,10 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.check_kept(ask.inode, ask.index);
   co_await state_.mounts().check_holder(ask.holder);
+  if (!ask.keeps_description && !ask.frees && layout_.holes.is_barred(ask.inode, ask.index)) {
+    co_await layout_.holes.prepare_quota(ask.inode, 0);
+    if (layout_.holes.is_barred(ask.inode, ask.index)) co_await check_storing(state_.names(), ask.inode, 1);
+  }
   const WaitingWriters::Request waiting(layout_.writers, ask.inode);
   const ChunkHandle before = state_.chunks().at(ask.inode, ask.index);
   for (int round = 0; round < kRoundsMax; ++round) {
@@ -153,8 +178,9 @@ Task<bus::ChunkLayout> LayoutService::make_writable(bus::LocateForWrite ask, bus
     // A snapshot may have taken the chunk from the file, or a mount may have stored the file in an open pack.
     const bool still_its = chunk && state_.chunks().at(ask.inode, ask.index) == handle && !chunk->shared();
     if (still_its && chunk->configuration.version == permitted && !layout_.activator.must_be_frozen(handle, *chunk)) {
-      bus::ChunkLayout there = describe(*chunk, handle, false);
+      bus::ChunkLayout there = describe(ask.inode, *chunk, handle, false);
       add_ticket(there, caller, true);
+      layout_.holes.note_writer(ask.inode, ask.index);
       co_return there;
     }
     (void)co_await state_.names().file(ask.inode);
@@ -172,7 +198,7 @@ Task<Version> LayoutService::permit_writes(bus::LocateForWrite ask, ChunkHandle 
   const std::optional<Chunk> chunk = state_.chunks().find(handle);
   if (!chunk) co_return Version();
   const bool is_taken = state_.check_file(ask.inode) && is_taken_for_removal(state_, ask.inode);
-  if (is_taken && ask.keeps_description) {
+  if ((is_taken || layout_.holes.is_barred(ask.inode, ask.index)) && ask.keeps_description) {
     // A frozen version serves the sync, but not a write that follows it.
     const Result<bus::Configure::Reply> frozen = co_await layout_.orders.configure(handle, *chunk, true).outcome();
     layout_.active.forget_up_to(handle, chunk->configuration.version);
@@ -191,14 +217,22 @@ Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForA
   const Inode* inode = co_await state_.names().file(ask.inode);
   co_await state_.names().check_changeable(ask.inode);
   co_await state_.mounts().check_holder(ask.holder);
+  co_await check_append_kind(state_, ask.inode, kind_held(*inode, ask.first_bytes), ask.append_kind);
+  const bool fixes_kind = ask.append_kind != bus::AppendKind::unknown && inode->append_kind == bus::AppendKind::unknown;
+  if (fixes_kind && inode->chunks > 0 && ask.first_bytes == bus::LocateForAppend::FirstBytes::unexamined) {
+    const std::uint64_t first = state_.names().retention().begin(ask.inode) / state_.chunk_size();
+    co_return bus::LocateForAppend::Reply{.examine = static_cast<std::int64_t>(first)};
+  }
   const WaitingWriters::Request waiting(layout_.writers, ask.inode);
   if (!inode->appends) {
     co_await stamp_change(state_, servers_, layout_, endpoint_, ask.inode, kChunksMax);
-    co_await mark_for_appends(ask.inode);
-  } else if (inode->unpadded) {
-    co_await pad_log(ask.inode);
+    co_await mark_for_appends(ask.inode, ask.append_kind);
+  } else {
+    if (inode->unpadded) co_await pad_log(ask.inode);
+    const MarkAppendOp op{.inode = ask.inode, .kind = ask.append_kind};
+    if (fixes_kind) (void)co_await journal_.commit(op);
   }
-  if (ask.first > 0) co_await advance_towards(ask.inode, ask.first);
+  if (ask.first > 0) co_await advance_towards(ask.inode, ask.first, ask.gaps);
   for (int round = 0; round < kEndRoundsMax; ++round) {
     (void)co_await state_.names().file(ask.inode);
     co_await layout_.freezer.wait_until_writable(ask.inode);
@@ -223,7 +257,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForA
     co_await state_.mounts().check_holder(ask.holder);
     co_await layout_.truncation.check_writable(ask.inode);
     bus::LocateForAppend::Reply reply;
-    reply.layout = describe(*chunk, last, false);
+    reply.layout = describe(ask.inode, *chunk, last, false);
     add_ticket(reply.layout, caller, true);
     reply.now_ms = state_.restored().append_time(journal_.now());
     co_return reply;
@@ -233,7 +267,7 @@ Task<bus::LocateForAppend::Reply> LayoutService::make_appendable(bus::LocateForA
 }
 
 // The copy of a packed file needs no padding, so the commit overlaps its activation.
-Task<> LayoutService::mark_for_appends(InodeId file) {
+Task<> LayoutService::mark_for_appends(InodeId file, bus::AppendKind kind) {
   const std::uint64_t size = (co_await state_.names().file(file))->size;
   const std::optional<ChunkPart> part = state_.chunks().part(file);
   const std::uint64_t truncation = layout_.truncation.last_begun(file);
@@ -249,18 +283,18 @@ Task<> LayoutService::mark_for_appends(InodeId file) {
   } else {
     co_await pad_to_size(file);
   }
-  const MarkAppendOp op{file};
+  const MarkAppendOp op{.inode = file, .kind = kind};
   (void)co_await journal_.commit(op);
 }
 
 // Skipped chunks are created and sealed while empty. Readers skip such a gap, whereas a hole would read as zeros.
-Task<> LayoutService::advance_towards(InodeId file, std::uint32_t first) {
+Task<> LayoutService::advance_towards(InodeId file, std::uint32_t first, std::uint64_t gaps) {
   if (first >= kChunksMax)
     co_await fail(Code::too_large, "chunk {} of a file: at most {} are possible", first, kChunksMax);
   co_await layout_.freezer.wait_until_writable(file);
   const std::uint32_t end = state_.chunks().end(file);
   if (end == 0) {
-    MarkAppendOp op{file, first};
+    MarkAppendOp op{.inode = file, .first = first, .gaps = gaps};
     (void)co_await journal_.commit(std::move(op));
   } else if (end <= first) {
     (void)co_await allocate(file, end);
@@ -331,16 +365,16 @@ Task<bus::RevokeLease::Reply> LayoutService::revoke_lease(bus::RevokeLease ask, 
 }
 
 Task<bus::FileInfo> LayoutService::truncate(bus::Truncate ask, bus::Caller caller) {
-  if (const Result<InodeId> file = state_.names().find(ask.path)) co_await before_truncation(*file, ask.size);
+  if (const Result<InodeId> file = state_.names().find(ask.path)) co_await before_truncation(*file, ask);
   bus::FileInfo info = co_await layout_.truncation.truncate(std::move(ask), std::move(caller), {});
   co_return co_await after_truncation(std::move(info));
 }
 
 Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::Caller caller) {
   if (ask.inode.value == 0) co_await fail(Code::not_found, "inode 0 does not exist");
-  bus::Truncate cut{{}, ask.size};
+  bus::Truncate cut{{}, ask.size, ask.gapless};
   co_await state_.mounts().check_holder(ask.holder);
-  co_await before_truncation(ask.inode, ask.size);
+  co_await before_truncation(ask.inode, cut);
   const Truncation::Target target{ask.inode, ask.nameless, ask.holder, ask.copy};
   bus::FileInfo info = co_await layout_.truncation.truncate(std::move(cut), caller, target);
   info.path = path_for_caller(state_.names(), ask.inode, caller);
@@ -351,9 +385,9 @@ Task<bus::FileInfo> LayoutService::truncate_inode(bus::TruncateInode ask, bus::C
 }
 
 // Emptying a file changes no chunk, and neither does a truncation that will be refused.
-Task<> LayoutService::before_truncation(InodeId file, std::uint64_t size) {
+Task<> LayoutService::before_truncation(InodeId file, bus::Truncate ask) {
+  const std::uint64_t size = ask.gapless ? state_.end_address(file, ask.size) : ask.size;
   if (size == 0 || size > state_.size_max() || !state_.check_changeable_file(file)) co_return;
-  if (!check_growth(state_.names(), file, state_.names().inode(file)->size, size)) co_return;
   const auto last = static_cast<std::uint32_t>((size - 1) / state_.chunk_size());
   const WaitingWriters::Request waiting(layout_.writers, file);
   co_await stamp_change(state_, servers_, layout_, endpoint_, file, last);
@@ -362,6 +396,14 @@ Task<> LayoutService::before_truncation(InodeId file, std::uint64_t size) {
 Task<bus::FileInfo> LayoutService::after_truncation(bus::FileInfo info) {
   const Inode* file = state_.names().inode(info.inode);
   if (file == nullptr || !file->appends) co_return info;
+  // The answer to a repeated request may come from a checkpoint, which stores only the size.
+  if (!info.appends) {
+    const bus::FileInfo now = state_.info(info.inode, {});
+    info.appends = true;
+    info.begin = now.begin;
+    info.expired_gaps = now.expired_gaps;
+    info.gaps = state_.end_address(info.inode, info.size) - info.size;
+  }
   Result<> padded = co_await pad_log(info.inode).outcome();
   if (!padded && padded.error().code != Code::not_found) {
     co_await fail(
@@ -383,7 +425,7 @@ Task<bus::Done> LayoutService::make_readable(bus::MakeReadable ask, bus::Caller)
   co_return bus::Done{};
 }
 
-bus::ChunkLayout LayoutService::describe(const Chunk& chunk, ChunkHandle handle, bool for_reading) const {
+bus::ChunkLayout LayoutService::describe(InodeId file, const Chunk& chunk, ChunkHandle handle, bool for_reading) const {
   const Configuration& configuration = chunk.configuration;
   bus::ChunkLayout layout;
   layout.index = chunk.index;
@@ -392,6 +434,7 @@ bus::ChunkLayout LayoutService::describe(const Chunk& chunk, ChunkHandle handle,
   layout.primary = configuration.primary;
   layout.sealed = chunk.sealed;
   layout.length = chunk.sealed_length;
+  layout.gaps = state_.gaps_before(file, chunk.index * state_.chunk_size());
   std::vector<bus::Member> unsound;
   for (ServerId server : configuration.members) {
     ServerTable::Replica replica = servers_.replica(server, handle, configuration.unwritten);
@@ -532,6 +575,10 @@ Task<bool> LayoutService::try_to_pad(InodeId file, int round, Version* failed) {
 }
 
 Task<ChunkHandle> LayoutService::allocate(InodeId file, std::uint32_t index) {
+  // A new chunk counts as full until it is measured, so the chunks of a thin image would crowd each other out.
+  Semaphore::Held turn;
+  if (is_near_quota(state_, file, index)) turn = co_await near_quota_.take(1);
+  co_await layout_.holes.prepare_quota(file, index * state_.chunk_size());
   for (int round = 0; round < kRoundsMax; ++round) {
     const Inode* inode = co_await state_.names().file(file);
     const ChunkHandle present = state_.chunks().at(file, index);

@@ -52,7 +52,7 @@ class LayoutService {
   // Logs the change in advance where that is needed. Returns the only version that the writer may learn of.
   Task<Version> permit_writes(bus::LocateForWrite ask, ChunkHandle handle);
   Task<bus::LocateForAppend::Reply> make_appendable(bus::LocateForAppend ask, bus::Caller caller);
-  bus::ChunkLayout describe(const Chunk& chunk, ChunkHandle handle, bool for_reading) const;
+  bus::ChunkLayout describe(InodeId file, const Chunk& chunk, ChunkHandle handle, bool for_reading) const;
   // Whether the chunk cannot become active before a missing server returns, so that its real length may stay unknown.
   bool awaits_members(ChunkHandle handle, const Chunk& chunk) const;
   // A server refuses a salvage that would cut off bytes whose journal records are lost. Readers then get the synced
@@ -68,10 +68,10 @@ class LayoutService {
   Task<> pad_to_size(InodeId file);
   // The same for a file that takes appends. Then logs that a shorter chunk means a loss again.
   Task<> pad_log(InodeId file);
-  Task<> mark_for_appends(InodeId file);
+  Task<> mark_for_appends(InodeId file, bus::AppendKind kind);
   // One step of bus::LocateForAppend::first.
-  Task<> advance_towards(InodeId file, std::uint32_t first);
-  Task<> before_truncation(InodeId file, std::uint64_t size);
+  Task<> advance_towards(InodeId file, std::uint32_t first, std::uint64_t gaps);
+  Task<> before_truncation(InodeId file, bus::Truncate ask);
   // Lets appends continue at the new end of a file that was truncated.
   Task<bus::FileInfo> after_truncation(bus::FileInfo info);
   // Returns false if another chunk must be padded next. `failed`: the version whose primary failed in an earlier round.
@@ -87,6 +87,7 @@ class LayoutService {
   bus::Endpoint& endpoint_;
   bus::Keyring* const keys_;  // null: the cluster never has any
   std::function<void(ChunkHandle)> located_;
+  Semaphore near_quota_{1};  // held while a chunk is allocated that a quota may have no room for
   TaskGroup group_;
 };
 

@@ -7,7 +7,6 @@
 #include "base/mutant.h"
 #include "base/probe.h"
 #include "master/state/epoch.h"
-#include "master/state/namespace/rules.h"
 #include "master/state/stepwise_copy.h"
 
 namespace gfs::master {
@@ -43,7 +42,7 @@ Truncation::Cutting::Cutting(Truncation& owner, InodeId file) : owner_(owner), f
 }
 
 struct Truncation::Request {
-  bus::Truncate ask;
+  bus::Truncate ask;  // its size is the address for this round
   bus::Caller caller;
   Target target;
   TruncateOp asked;
@@ -57,6 +56,10 @@ struct Truncation::Request {
 
   bool is_by_path() const { return target.inode.value == 0; }
   bool is_repeat(const MasterState& state) const { return state.repeated({caller.request, digest, 0}).has_value(); }
+  // Another truncation or a seal may move the address of an offset.
+  std::uint64_t address_in(const MasterState& state, InodeId file) const {
+    return ask.gapless ? state.end_address(file, asked.size) : asked.size;
+  }
   bool has_left_path(const MasterState& state) {
     if (begun && cutting) chosen = cutting->file();
     return is_by_path() && chosen.value != 0 && state.names().find(ask.path).value_or(InodeId{}) != chosen;
@@ -82,6 +85,10 @@ Task<bus::FileInfo> Truncation::truncate(bus::Truncate ask, bus::Caller caller, 
   for (int number = 0; number < kRoundsMax; ++number) {
     Round round{.number = number, .op = request.asked};
     co_await find_file(request, round);
+    round.op.size = request.ask.size = request.address_in(state_, round.file);
+    if (round.op.size > size_max)
+      co_await fail(Code::too_large, "{} bytes: this file has at most {}", request.asked.size,
+                    state_.offset_of(round.file, size_max));
     // The op itself refuses what is impossible, so that the log remembers the answer.
     if (may_cut(request, round.file) && !co_await take_file(&request, &round)) continue;
     if (round.op.inode.value != 0 && !co_await end_chunks(&request, &round)) continue;
@@ -145,6 +152,7 @@ Task<bool> Truncation::take_file(Request* request, Round* round) {
     request->cutting.reset();
     request->cutting = co_await take_turn(file);
     if (state_.names().inode(file) == nullptr || request->is_repeat(state_)) co_return false;
+    if (size != request->address_in(state_, file)) co_return false;
     // From here on, a fence waits for this truncation.
     co_await state_.mounts().check_holder(request->target.holder);
   }
@@ -192,10 +200,6 @@ Task<bool> Truncation::cut_last_chunk(Request* request, Round* round) {
   const Server* primary = chunk ? servers_.find(chunk->configuration.primary) : nullptr;
   if (primary == nullptr || activator_.must_be_frozen(op.cut, *chunk)) co_return false;
   op.version = chunk->configuration.version;
-  if (!request->begun && exceeds_quota(op.inode, op.size)) {
-    co_await log_refusal(std::move(op), request->caller.request, request->digest);
-    co_return false;
-  }
   bus::Peer peer = bus::Peer::on(primary->route);
   const NoteCutOp note{op.inode, op.size, op.cut, request->caller.request, request->digest};
   if (const Result<> noted = co_await note_cut(note, request->is_by_path()).outcome(); !noted) {
@@ -216,6 +220,7 @@ Task<bool> Truncation::cut_last_chunk(Request* request, Round* round) {
 Task<std::optional<bus::FileInfo>> Truncation::log_size(Request* request, Round* round) {
   TruncateOp& op = round->op;
   const bus::Caller& caller = request->caller;
+  if (op.size != request->address_in(state_, round->file)) co_return std::nullopt;
   if (request->target.nameless || round->has_moved) {
     op.inode = round->file;
   } else if (request->has_left_path(state_) ||
@@ -225,8 +230,7 @@ Task<std::optional<bus::FileInfo>> Truncation::log_size(Request* request, Round*
   Result<Decision> decided =
       co_await journal_.commit(std::move(op), caller.request, request->digest, caller.index).outcome();
   if (!decided && decided.error().code == Code::conflict) co_return std::nullopt;
-  // A quota refuses only to make a file longer.
-  if (!decided && request->begun && decided.error().code != Code::quota_exceeded)
+  if (!decided && request->begun)
     co_await fail(after_effects(std::move(decided).error(), "bytes may have been truncated"));
   Decision cut = co_await std::move(decided);
   cut.info.path = std::move(request->ask.path);
@@ -237,20 +241,6 @@ Task<bool> Truncation::pause_after(Request* request, Error error) {
   request->why = error.text();
   co_await endpoint_.executor().sleep(kAgain);
   co_return false;
-}
-
-bool Truncation::exceeds_quota(InodeId file, std::uint64_t size) const {
-  const Inode* inode = state_.names().inode(file);
-  return inode != nullptr && !check_growth(state_.names(), file, inode->size, size);
-}
-
-// The chunk must not lose its bytes beyond the logged size first. The refusal is logged because it causes an event.
-Task<> Truncation::log_refusal(TruncateOp op, RequestId request, std::uint32_t digest) {
-  const auto still_exceeds = [this, file = op.inode, size = op.size]() -> Result<> {
-    return exceeds_quota(file, size) ? Result<>() : fail(Code::conflict, "there is room now");
-  };
-  Result<Decision> refused = co_await journal_.commit_if(still_exceeds, std::move(op), request, digest).outcome();
-  if (!refused && refused.error().code != Code::conflict) co_await fail(std::move(refused));
 }
 
 Task<std::unique_ptr<Truncation::Cutting>> Truncation::take_turn(InodeId file) {

@@ -121,9 +121,6 @@ class Truncation {
   Task<std::unique_ptr<Cutting>> take_turn(InodeId file);
   // These need a marked file.
   Task<> note_cut(NoteCutOp op, bool by_path);
-  bool exceeds_quota(InodeId file, std::uint64_t size) const;
-  // Fails with quota_exceeded, unless the state has changed meanwhile.
-  Task<> log_refusal(TruncateOp op, RequestId request, std::uint32_t digest);
   std::int64_t ctime_of_cut(InodeId file) const;  // bus::TruncateChunk::ctime_ns
   Task<> conclude_marked(InodeId file);
   Task<> try_to_conclude(InodeId file, UnfinishedCuts::Cut cut, Version* failed);

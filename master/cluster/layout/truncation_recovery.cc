@@ -61,7 +61,7 @@ Task<> Truncation::try_to_conclude(InodeId file, UnfinishedCuts::Cut cut, Versio
     co_return;
   }
 
-  // The file did have these bytes, so a quota must not refuse the truncation as an extension.
+  // The file did have these bytes, so the truncation must not count as an extension.
   if (cut.size > (co_await state_.names().file(file))->size) (void)co_await journal_.commit(SetSizeOp{file, cut.size});
   TruncateOp op;
   op.inode = file;

@@ -24,7 +24,8 @@ class StaleBytes {
     server.holdings.walk(at_, [&](ChunkHandle handle, const Held& held) {
       const std::optional<Chunk> chunk = state.chunks().find(handle);
       if (chunk && !chunk->configuration.has(id))
-        in_pass_ += std::max<std::uint64_t>(held.length, estimated_length(state, *chunk, held.length));
+        in_pass_ +=
+            chunk->stored.value_or(std::max<std::uint64_t>(held.length, estimated_length(state, *chunk, held.length)));
       at_ = handle;
       return --rows > 0;
     });

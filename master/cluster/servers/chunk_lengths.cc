@@ -5,6 +5,7 @@
 namespace gfs::master {
 
 std::uint64_t estimated_length(const MasterState& state, const Chunk& chunk, std::uint64_t reported) {
+  if (chunk.stored) return std::max<std::uint64_t>(*chunk.stored, 1);
   if (chunk.sealed) return chunk.sealed_length;
   const Inode* file = state.names().inode(chunk.inode);
   const std::uint64_t begin = chunk.index * state.chunk_size();
@@ -14,6 +15,7 @@ std::uint64_t estimated_length(const MasterState& state, const Chunk& chunk, std
 std::uint64_t known_length(const MasterState& state, const ServerTable& servers, ChunkHandle handle,
                            const Chunk& chunk) {
   std::uint64_t reported = 0;
+  if (chunk.stored) return estimated_length(state, chunk, reported);
   for (const ServerId member : chunk.configuration.members) {
     if (const Held* held = servers.held(member, handle)) reported = std::max<std::uint64_t>(reported, held->length);
   }

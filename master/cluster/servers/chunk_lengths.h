@@ -1,4 +1,4 @@
-// The length of a chunk, as far as the master can tell from its state and the servers' reports. Pure.
+// The length of a chunk without its holes, as far as the master can tell from its state and the servers' reports. Pure.
 #pragma once
 
 #include <cstdint>

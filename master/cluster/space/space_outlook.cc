@@ -18,13 +18,13 @@ SpaceOutlook::SpaceOutlook(Sources from)
     : from_(std::move(from)),
       census_(from_.state, from_.servers, from_.dead_bytes),
       live_bytes_(live_bytes()),
-      trashed_bytes_(from_.state.names().trashed().bytes),
+      trashed_bytes_(from_.state.names().trashed().stored()),
       deleted_bytes_(static_cast<std::int64_t>(trashed_bytes_)) {}
 
 std::uint64_t SpaceOutlook::live_bytes() const {
   const Namespace& names = from_.state.names();
   const InodeId snapshots = names.snapshots().directory();
-  return names.usage(Namespace::kRoot).bytes - (snapshots.value != 0 ? names.usage(snapshots).bytes : 0);
+  return names.usage(Namespace::kRoot).stored() - (snapshots.value != 0 ? names.usage(snapshots).stored() : 0);
 }
 
 void SpaceOutlook::note_applied(const std::vector<DroppedChunk>& dropped) {
@@ -35,7 +35,7 @@ void SpaceOutlook::note_applied(const std::vector<DroppedChunk>& dropped) {
     census_.lower_mark(bytes);
     begun_.trashed -= bytes;
   }
-  const std::uint64_t live = live_bytes(), trashed = from_.state.names().trashed().bytes;
+  const std::uint64_t live = live_bytes(), trashed = from_.state.names().trashed().stored();
   const std::uint64_t deleted = live_bytes_ - std::min(live_bytes_, live);
   deleted_bytes_ += static_cast<std::int64_t>(deleted);
   has_deleted_ = has_deleted_ || deleted > 0 || trashed != trashed_bytes_;

@@ -30,7 +30,6 @@ void ExpiryQueue::add_file(InodeId file, WallMs now) {
   if (rule->age > 0) add_to(by_age_, name, *rule, now);
   if (rule->bytes == 0) return;
   add_to(by_size_, name, *rule, now);
-  holes_.note(file);
   if (is_oversized(state_, name, *rule) && oversized_.size() < kCapacityMax) oversized_.insert(file);
 }
 
@@ -49,7 +48,7 @@ void ExpiryQueue::add_to(Lane& lane, InodeId name, const ExpiryRule& rule, WallM
 
 void ExpiryQueue::add_exempt(InodeId entry) {
   if (exempt_.size() < kExemptMax) exempt_.insert(entry);
-  if (!exempt_.contains(entry)) further_exempt_bytes_ += state_.names().whole(entry).bytes;
+  if (!exempt_.contains(entry)) further_exempt_bytes_ += state_.names().whole(entry).stored();
 }
 
 bool ExpiryQueue::is_exempt(InodeId entry) const {
@@ -59,8 +58,8 @@ bool ExpiryQueue::is_exempt(InodeId entry) const {
 }
 
 std::uint64_t ExpiryQueue::used_bytes() const {
-  const std::uint64_t all = state_.names().usage(holder_).bytes;
-  return all - std::min(all, exempt_bytes() + holes_.bytes());
+  const std::uint64_t all = state_.names().usage(holder_).stored();
+  return all - std::min(all, exempt_bytes());
 }
 
 std::optional<bool> ExpiryQueue::has_room(std::uint64_t bytes, WallMs order) const {
@@ -91,10 +90,10 @@ std::uint64_t ExpiryQueue::exempt_bytes() const {
   const Namespace& names = state_.names();
   std::uint64_t bytes = further_exempt_bytes_;
   for (const InodeId entry : exempt_) {
-    if (is_exempt(entry)) bytes += names.whole(entry).bytes;
+    if (is_exempt(entry)) bytes += names.whole(entry).stored();
   }
   const InodeId snapshots = names.snapshots().directory();
-  return bytes + (holder_ == Namespace::kRoot && snapshots.value != 0 ? names.usage(snapshots).bytes : 0);
+  return bytes + (holder_ == Namespace::kRoot && snapshots.value != 0 ? names.usage(snapshots).stored() : 0);
 }
 
 bool ExpiryQueue::must_stay(const std::vector<InodeId>& family, WallMs now) const {
@@ -104,7 +103,8 @@ bool ExpiryQueue::must_stay(const std::vector<InodeId>& family, WallMs now) cons
   });
 }
 
-std::uint64_t ExpiryQueue::plan_oversized(const ExpiryRule& rule, WallMs now, ExpireFilesOp& op) {
+std::uint64_t ExpiryQueue::plan_oversized(const ExpiryRule& rule, const DoubtfulFiles& doubts, WallMs now,
+                                          ExpireFilesOp& op) {
   std::uint64_t all = 0;
   for (auto at = oversized_.begin(); at != oversized_.end() && op.files.size() < kFilesPerOp;) {
     const InodeId file = *at++, name = name_under_rule(state_, holder_, file);
@@ -112,20 +112,23 @@ std::uint64_t ExpiryQueue::plan_oversized(const ExpiryRule& rule, WallMs now, Ex
       oversized_.erase(file);
       continue;
     }
-    all += stored_bytes(state_, name);
+    const std::uint64_t confirmed = stored_bytes(state_, name) - doubts.bytes_of(state_, file);
+    if (!rule.is_too_large(confirmed)) continue;
+    all += confirmed;
     const std::vector<InodeId> family = family_of(state_.names(), name);
     if (!must_stay(family, now)) add_family(state_.names(), family, rule, op);
   }
   return all;
 }
 
-ExpireFilesOp ExpiryQueue::plan(WallMs now) {
+ExpireFilesOp ExpiryQueue::plan(WallMs now, const DoubtfulFiles& doubts) {
   std::erase_if(exempt_, [this](InodeId entry) { return !is_exempt(entry); });
   const ExpiryRule& rule = *state_.expiry().find(holder_);
-  ExpireFilesOp op{.directory = holder_, .files = {}, .exempt = exempt_bytes()};
-  holes_.refresh_some();
+  const std::uint64_t doubtful = doubts.bytes(state_, holder_);
+  ExpireFilesOp op{.directory = holder_, .files = {}, .exempt = exempt_bytes() + doubtful};
   std::uint64_t used = used_bytes();
-  if (rule.is_too_large(used)) used -= std::min(used, plan_oversized(rule, now, op));
+  used -= std::min(used, doubtful);
+  if (rule.is_too_large(used)) used -= std::min(used, plan_oversized(rule, doubts, now, op));
   if (!op.files.empty()) return op;
   // Sudden growth may be that of one file, which only a scan can find.
   const std::uint64_t before = std::exchange(used_before_, used).value_or(used);

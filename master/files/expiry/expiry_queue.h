@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
+#include "master/files/expiry/doubtful_files.h"
 #include "master/files/expiry/file_facts.h"
-#include "master/files/expiry/tree_holes.h"
 #include "master/state/expiry/expiry_ops.h"
 #include "master/state/state.h"
 
@@ -39,12 +39,12 @@ class ExpiryQueue {
         by_age_{&FileTimes::ages_from, capacity, {now, InodeId{UINT64_MAX}}},
         by_size_{&FileTimes::order, capacity, {state.order_at(now), InodeId{UINT64_MAX}}} {}
 
-  // For each file of the scan, and for each one that is moved into the tree or gets a hole.
+  // For each file of the scan, and for each one that is moved into the tree or has become large.
   void add_file(InodeId file, WallMs now);
   void add_exempt(InodeId entry);
 
   // Returns the next files that are due. They stay in the queue until they are gone.
-  ExpireFilesOp plan(WallMs now);
+  ExpireFilesOp plan(WallMs now, const DoubtfulFiles& doubts = {});
   // After plan() has returned no files: whether one that the queue lacks may be due.
   bool needs_scan() const { return needs_scan_; }
 
@@ -70,13 +70,12 @@ class ExpiryQueue {
   // Adds the due files of a lane.
   void plan_lane(Lane& lane, std::uint64_t used, WallMs now, ExpireFilesOp& op);
   // Adds the files that exceed the size limit by themselves, and returns their bytes.
-  std::uint64_t plan_oversized(const ExpiryRule& rule, WallMs now, ExpireFilesOp& op);
+  std::uint64_t plan_oversized(const ExpiryRule& rule, const DoubtfulFiles& doubts, WallMs now, ExpireFilesOp& op);
 
   const MasterState& state_;
   IsHeld is_held_;
   const InodeId holder_;
   Lane by_age_, by_size_;
-  TreeHoles holes_{state_, holder_};
   std::set<InodeId> exempt_;
   std::uint64_t further_exempt_bytes_ = 0;  // of the entries that `exempt_` has no room for
   std::set<InodeId> oversized_;

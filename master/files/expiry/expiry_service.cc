@@ -26,6 +26,10 @@ constexpr int kPausePerScan = 4;
 constexpr int kOpsPerTurn = 64;  // then the other rules come first
 constexpr std::size_t kQueuedInAll = 1 << 16, kQueuedMin = 64;
 constexpr std::size_t kAttachedMax = 1 << 16;
+// A primary reports writes within a minute, so the holes of an older file are normally known. The first scan also doubts the
+// files that have at least this share of the limit.
+constexpr WallMs kHolesReportedMs = 120'000;
+constexpr std::uint64_t kDoubtedShare = 4096;
 
 }  // namespace
 
@@ -116,7 +120,7 @@ Task<std::unique_ptr<ExpiryService::Admission>> ExpiryService::reserve(std::stri
   const auto has_room = [&]() -> std::optional<bool> {
     take_attached();
     const std::uint64_t more = bytes + *tree.admitted;
-    if (!has_limit(holder) || !rule.is_too_large(state_.names().usage(holder).bytes + more)) return true;
+    if (!has_limit(holder) || !rule.is_too_large(state_.names().usage(holder).stored() + more)) return true;
     return tree.queue ? tree.queue->has_room(more, order) : std::nullopt;
   };
   std::optional<bool> fits = has_room();
@@ -175,15 +179,16 @@ void ExpiryService::note(const std::vector<bus::Event>& events) {
     if (event.kind == "quota.exceeded") pause_.note_quota_exceeded(event);
     const Inode* file = names.inode(event.inode);
     if (file == nullptr) continue;
-    // A longer file is measured only once in a round.
     const bool is_unusual =
-        file->is_regular() && (file->chunks > 1 || order_of(*file) < state_.order_at(file->written) ||
-                               stored_bytes(state_, event.inode) != names.whole(event.inode).bytes);
+        file->is_regular() && (file->chunks > 1 || order_of(*file) < state_.order_at(file->written));
+    const bool may_be_larger =
+        event.kind.starts_with("file.") || event.kind == "chunk.created" || event.kind == "chunk.sealed";
     for (const InodeId name : names.names_of(event.inode)) {
       const InodeId parent = names.inode(name)->parent;
       const auto tree = trees_.find(parent.value != 0 ? expiry_holder(state_, parent) : InodeId());
       if (tree == trees_.end()) continue;
       tree->second.newest = std::max<WallMs>(tree->second.newest, file->written);
+      if (may_be_larger && rules_.at(tree->first).bytes > 0) tree->second.doubts.note(state_, names.resolve(name));
       if (is_unusual || is_own_entry(entry_name(names, name))) note_attached(parent, name);
     }
   }
@@ -196,6 +201,7 @@ void ExpiryService::take_attached() {
     const auto tree = trees_.find(holder);
     const Inode* moved = state_.names().inode(inode);
     if (tree == trees_.end() || moved == nullptr) continue;
+    if (rules_.at(holder).bytes > 0) tree->second.doubts.note(state_, state_.names().resolve(inode));
     std::optional<ExpiryQueue>& queue = tree->second.queue;
     if (!queue) continue;
     if (moved->parent.value != 0 && is_own_entry(entry_name(state_.names(), inode))) {
@@ -243,13 +249,15 @@ Task<> ExpiryService::enforce(InodeId holder, Tree* tree) {
   for (int turn = 0; turn < kOpsPerTurn && in_doubt_().empty(); ++turn) {
     if (!open_.is_complete()) co_await fail(Code::overloaded, "mounts have more than {} files open", OpenInodes::kMax);
     take_attached();
+    co_await measure(tree);
+    take_attached();
     if (!tree->queue) {
       if (std::exchange(has_scanned, true) || executor_.now() < tree->next_scan) co_return;
       co_await scan(holder, tree);
       continue;
     }
     if (!has_limit(holder) || has_missed_attached_) co_return;
-    ExpireFilesOp op = tree->queue->plan(journal_.now());
+    ExpireFilesOp op = tree->queue->plan(journal_.now(), tree->doubts);
     const bool is_outdated = rules_.at(holder).bytes > 0 && executor_.now() - tree->scanned > kExemptTrusted;
     if (op.files.empty() && !tree->queue->needs_scan()) co_return;
     if (pause_.holds(holder)) {
@@ -296,18 +304,31 @@ Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> ExpiryService::st
   co_return holds;
 }
 
+Task<> ExpiryService::measure(Tree* tree) {
+  std::vector<InodeId> due = tree->doubts.take_due(state_, executor_.now());
+  if (due.empty()) co_return;
+  const HoleSurvey::Files measured = co_await holes_.measure_files(std::move(due));
+  for (const auto& [file, found] : measured)
+    tree->doubts.note_measured(state_, file, found.bytes, found.is_complete, executor_.now());
+}
+
 Task<> ExpiryService::scan(InodeId holder, Tree* tree) {
   const Instant start = executor_.now();
   const WallMs now = journal_.now();
   const auto is_held = [this](InodeId file) { return open_.contains(file) || !barrier_.is_reachable(file); };
   ExpiryQueue queue(state_, is_held, holder, std::max(kQueuedInAll / rules_.size(), kQueuedMin), now);
+  const std::uint64_t limit = rules_.at(holder).bytes;
   const auto add = [&](InodeId file) {
     queue.add_file(file, now);
+    const bool is_large = !tree->was_scanned && stored_bytes(state_, file) >= limit / kDoubtedShare;
+    if (limit > 0 && (is_large || now - state_.names().inode(file)->written < kHolesReportedMs))
+      tree->doubts.note(state_, file);
     tree->newest = std::max<WallMs>(tree->newest, state_.names().inode(file)->written);
   };
   ExpiryScan walk{.holder = holder, .on_file = add, .on_exempt = [&](InodeId entry) { queue.add_exempt(entry); }};
   co_await scan_for_expiry(&state_, &executor_, std::move(walk));
   tree->queue.emplace(std::move(queue));
+  tree->was_scanned = true;
   tree->scanned = executor_.now();
   tree->next_scan = tree->scanned + kPausePerScan * (tree->scanned - start);
 }

@@ -16,6 +16,7 @@
 #include "base/runtime/task_group.h"
 #include "bus/endpoint.h"
 #include "bus/messages/client/policy.h"
+#include "master/cluster/layout/hole_survey.h"
 #include "master/cluster/layout/write_barrier.h"
 #include "master/files/expiry/expiry_queue.h"
 #include "master/files/expiry/open_inodes.h"
@@ -28,12 +29,13 @@ class ExpiryService {
  public:
   // `in_doubt` returns why nothing may be deleted now, or nothing. `trash` is the default time in the trash.
   ExpiryService(Executor& executor, const MasterState& state, Journal& journal, OpenInodes& open, WriteBarrier& barrier,
-                RestorePause& pause, std::function<std::string()> in_doubt, WallMs trash)
+                HoleSurvey& holes, RestorePause& pause, std::function<std::string()> in_doubt, WallMs trash)
       : executor_(executor),
         state_(state),
         journal_(journal),
         open_(open),
         barrier_(barrier),
+        holes_(holes),
         pause_(pause),
         in_doubt_(std::move(in_doubt)),
         trash_(trash) {}
@@ -76,6 +78,8 @@ class ExpiryService {
     Instant scanned{};
     Instant next_scan{};  // not before, so that scans take a small share of the time
     WallMs newest = 0;    // as in ExpiringTree
+    DoubtfulFiles doubts = {};
+    bool was_scanned = false;
     std::vector<DeletionWarning> warnings = {};
     std::shared_ptr<std::uint64_t> admitted = std::make_shared<std::uint64_t>(0);
   };
@@ -91,6 +95,7 @@ class ExpiryService {
   // Takes the files that do not pass the barrier out of the op.
   Task<std::vector<Result<std::unique_ptr<WriteBarrier::Hold>>>> stop_writers(ExpireFilesOp* op);
   Task<> scan(InodeId holder, Tree* tree);
+  Task<> measure(Tree* tree);
   Task<bus::SetExpiry::Reply> estimate(InodeId holder, ExpiryRule rule, InodeId ignored_rule);
   bool has_limit(InodeId holder) const;
 
@@ -99,6 +104,7 @@ class ExpiryService {
   Journal& journal_;
   OpenInodes& open_;
   WriteBarrier& barrier_;
+  HoleSurvey& holes_;
   RestorePause& pause_;
   const std::function<std::string()> in_doubt_;
   const WallMs trash_;

@@ -32,23 +32,10 @@ FileTimes times_of(const Namespace& names, const std::vector<InodeId>& family, c
   return newest;
 }
 
-std::uint64_t stored_bytes(const MasterState& state, InodeId name) {
-  const InodeId file = state.names().resolve(name);
-  const Inode& inode = *state.names().inode(file);
-  const std::uint64_t length = state.names().whole(file).bytes;
-  if (!inode.is_regular() || MUTANT("holes_count")) return length;
-  const std::optional<ChunkPart> part = state.chunks().part(file);
-  std::uint64_t bytes = 0;
-  state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle) {
-    const std::uint64_t rest = inode.size - std::min(inode.size, index * state.chunk_size());
-    bytes += std::min(rest, index == 0 && part ? part->size : state.chunk_size());
-    return true;
-  });
-  return std::min(bytes, length);
-}
+std::uint64_t stored_bytes(const MasterState& state, InodeId name) { return state.names().whole(name).stored(); }
 
 bool is_oversized(const MasterState& state, InodeId name, const ExpiryRule& rule) {
-  return rule.is_too_large(state.names().whole(name).bytes) && stored_bytes(state, name) > 0;
+  return rule.is_too_large(stored_bytes(state, name));
 }
 
 }  // namespace gfs::master

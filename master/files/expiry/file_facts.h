@@ -19,10 +19,10 @@ struct FileTimes {
 // Returns the times of the newest of these names.
 FileTimes times_of(const Namespace& names, const std::vector<InodeId>& family, const ExpiryRule& rule);
 
-// Returns a file's length without the ranges that have no chunk. The master does not know the holes within a chunk.
+// Returns a file's length without its holes.
 std::uint64_t stored_bytes(const MasterState& state, InodeId name);
 
-// Whether the file exceeds the size limit by itself. Its length decides, because a few scattered bytes count as many chunks.
+// Whether the file exceeds the size limit by itself.
 bool is_oversized(const MasterState& state, InodeId name, const ExpiryRule& rule);
 
 }  // namespace gfs::master

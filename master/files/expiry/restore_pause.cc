@@ -57,7 +57,7 @@ bool RestorePause::is_near_quota(InodeId directory) const {
     const bus::Policy& policy = *names.policies().find(limited);
     const Usage used = names.usage(limited);
     const bool fills = (full_until_.contains(limited) && executor_.now() < full_until_.at(limited)) ||
-                       is_near(policy.quota_bytes, used.bytes, used.files) ||
+                       is_near(policy.quota_bytes, used.stored(), used.files) ||
                        is_near(policy.quota_files, used.names(), used.names());
     return !fills || !(names.is_within(directory, limited) || names.is_within(limited, directory));
   });

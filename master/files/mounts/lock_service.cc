@@ -28,7 +28,7 @@ Task<bus::MountWait::Reply> LockService::wait(bus::MountWait ask, bus::Caller ca
   const std::string key = key_name_of(caller);
   const Instant until = end_of_wait(ask.wait_ms, caller);
   (void)co_await state_.mounts().find(ask.mount, key);
-  leases_.renew(ask.mount);
+  co_await leases_.renew(ask.mount, is_reader(caller));
   leases_.note_poll(ask.mount, until);
   leases_.set_counters(ask.mount, ask.counters);
   leases_.set_version(ask.mount, ask.version);
@@ -53,7 +53,7 @@ Task<bus::MountAwaitLock::Reply> LockService::await_lock(bus::MountAwaitLock ask
   co_await check_visible(state_.names(), ask.inode, limit_of(caller));
   while (true) {
     (void)co_await state_.mounts().find(ask.mount, key_name_of(caller));
-    const bus::MountAwaitLock::Reply reply = clear_way(ask, until);
+    const bus::MountAwaitLock::Reply reply = clear_way(ask, until, !is_reader(caller));
     if (reply.free || (reply.held && !ask.blocking) || executor_.now() >= until) co_return reply;
     co_await leases_.wait_for_locks(until);
   }
@@ -64,10 +64,11 @@ Instant LockService::end_of_wait(std::uint32_t wait_ms, const bus::Caller& calle
   return std::min(executor_.now() + wanted, caller.deadline - kReplyTravels);
 }
 
-bus::MountAwaitLock::Reply LockService::clear_way(const bus::MountAwaitLock& ask, Instant until) {
+bus::MountAwaitLock::Reply LockService::clear_way(const bus::MountAwaitLock& ask, Instant until, bool by_writer) {
   const MountSessions& sessions = state_.mounts();
   bus::MountAwaitLock::Reply reply;
-  std::vector<std::uint64_t> silent, with_token;
+  std::vector<std::uint64_t> silent, with_token, overdue;
+  bool held_by_writer = false;
   for (const auto& [holder, held] : sessions.holders(ask.inode)) {
     const bus::FileLock* conflict = held.conflict_with(ask.lock);
     const bool token = held.token && !MUTANT("mount_skips_recall");
@@ -79,10 +80,17 @@ bus::MountAwaitLock::Reply LockService::clear_way(const bus::MountAwaitLock& ask
     } else {
       reply.held = true;
       reply.holder = *conflict;
+      if (!leases_.is_reader(holder)) {
+        held_by_writer = true;
+      } else if (by_writer && leases_.note_kept_out(holder, ask.inode, ask.lock)) {
+        overdue.push_back(holder);
+      }
     }
   }
   reply.free = !reply.held && silent.empty() && with_token.empty() && !sessions.find(ask.mount)->revoked;
-  // Fencing a silent session is pointless while one that is alive holds the lock, too.
+  // Fencing a session is pointless while another one that stays holds the lock, too.
+  if (held_by_writer) return reply;
+  for (const std::uint64_t holder : overdue) leases_.withhold(holder);
   if (reply.held) return reply;
   for (const std::uint64_t holder : silent) fence_.start(holder);
   for (const std::uint64_t holder : with_token) leases_.recall(holder, ask.inode, until + kRecallOutlasts);

@@ -22,7 +22,8 @@ class LockService {
  private:
   Instant end_of_wait(std::uint32_t wait_ms, const bus::Caller& caller) const;
   // Returns the present answer. Recalls a token that is in the way, and fences the holders whose leases have expired.
-  bus::MountAwaitLock::Reply clear_way(const bus::MountAwaitLock& ask, Instant until);
+  // For a writer, it also withholds the leases of the readers that have kept it out too long.
+  bus::MountAwaitLock::Reply clear_way(const bus::MountAwaitLock& ask, Instant until, bool by_writer);
 
   const MasterState& state_;
   MountLeases& leases_;

@@ -7,6 +7,7 @@
 #include "master/cluster/keys/path_limit.h"
 #include "master/files/mounts/mount_caller.h"
 #include "master/files/mounts/mount_space.h"
+#include "master/files/services/answers/name_answers.h"
 #include "master/state/mounts/inode_records.h"
 #include "master/state/namespace/path.h"
 #include "master/state/namespace/xattrs.h"
@@ -36,16 +37,18 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.stamp = bus::stamp_of(state_.epoch(), state_.index());
   reply.moved = co_await moved_names(ask.path.empty() ? ask.inode : found, ask.names, limit);
   reply.wall_ms = executor_.wall_now();
-  reply.writable = (caller.role & bus::kWriters) != 0;
+  reply.writable = !is_reader(caller);
   reply.lease = leases_.grant(ask.lease, ask.name.empty() ? found : ask.inode, limit_of(caller), executor_.now());
   if (found.value == 0) co_return reply;
-  if ((ask.wants & bus::MountLook::kLayout) != 0) open_.hold(found, OpenInodes::kJustOpened);
+  // A mount opens the file. Another reader must not keep it from expiring.
+  if ((ask.wants & bus::MountLook::kLayout) != 0 && ask.reader == 0) open_.hold(found, OpenInodes::kJustOpened);
   // Only a mount that does not write asks the chunkservers for the size.
   if ((ask.wants & bus::MountLook::kOpenToWrite) != 0) co_await layouts_.restores().check_size(found, executor_.now());
   reply.record = record_of(state_, found);
   reply.takes_punches = (ask.wants & bus::MountLook::kGaps) != 0;
   if ((ask.wants & bus::MountLook::kWriteState) != 0)
     reply.writes = write_state(state_, found, state_.time_at(executor_.now()));
+  if (reply.record.read_only) reply.writes.rewritten = false;  // a snapshot is one state, which nobody will change
   reads_.release({found, ask.reader});
   if ((ask.wants & bus::MountLook::kHold) != 0 && reply.writes.known) reads_.hold({found, ask.reader}, executor_.now());
   add_room(reply.record, state_, servers_, executor_.now());
@@ -141,11 +144,16 @@ Result<> LookupService::add_details(bus::MountLook::Reply& reply, std::uint32_t 
     }
   }
   if ((wants & bus::MountLook::kGaps) != 0) {
-    Result<std::vector<std::uint64_t>> gaps = list_gaps(state_, id);
-    if (!gaps) return fail(std::move(gaps));
-    reply.gaps = *std::move(gaps);
-    reply.begin = names.retention().begin(id);
-    reply.expired_gaps = names.retention().expired_gaps(id);
+    bus::ListGaps::Reply page = gaps_of(state_, id, 0);
+    // A third-party client may not know `more_gaps`.
+    if (page.more && caller.peer.is_public) {
+      return fail(Code::too_large, "{} has more than {} gaps; list them with master.list_gaps", names.name_of(id),
+                  page.gaps.size());
+    }
+    reply.gaps = std::move(page.gaps);
+    reply.more_gaps = page.more;
+    reply.begin = page.begin;
+    reply.expired_gaps = page.expired_gaps;
   }
   if ((wants & bus::MountLook::kSpace) != 0) {
     const InodeId directory = reply.record.type == FileType::directory ? id : reply.record.parent;

@@ -1,4 +1,4 @@
-// What the services for mounts need to know of a caller's key. Both are empty in a cluster without keys.
+// What the services for mounts need to know of a caller's key. The texts are empty in a cluster without keys.
 #pragma once
 
 #include <string>
@@ -13,5 +13,6 @@ inline std::string key_name_of(const bus::Caller& caller) {
 }
 // The directory to which the key is limited; empty: it has no limit.
 inline std::string limit_of(const bus::Caller& caller) { return caller.sender ? caller.sender->path : std::string(); }
+inline bool is_reader(const bus::Caller& caller) { return (caller.role & bus::kWriters) == 0; }
 
 }  // namespace gfs::master

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/log.h"
+#include "base/map_lookup.h"
 #include "base/runtime/task_group.h"
 
 namespace gfs::master {
@@ -11,10 +13,19 @@ namespace {
 
 // A request that changes something may be cancelled before it wakes the waiters, so they also poll.
 constexpr Duration kLookAgainAfter = 1s;
+constexpr Duration kReaderPatience = std::chrono::milliseconds(bus::MountOpen::kReaderPatienceMs);
 
 Task<> wait_for_future(Future<void> future) { co_await std::move(future); }
 
 }  // namespace
+
+Result<> MountLeases::renew(std::uint64_t mount, bool is_reader) {
+  if (is_withheld(mount))
+    return fail(Code::unavailable, "mount {:016x} is about to lose its locks, because they keep a writer out", mount);
+  leases_[mount].heard = executor_.now();
+  leases_[mount].is_reader = is_reader;
+  return {};
+}
 
 std::optional<Instant> MountLeases::heard(std::uint64_t mount) const {
   const auto found = leases_.find(mount);
@@ -32,6 +43,38 @@ Duration MountLeases::silence(std::uint64_t mount) const {
   if (lease != leases_.end() && session != nullptr && session->files.empty())
     since = std::max(since, std::min(lease->second.idle_until, executor_.now()));
   return executor_.now() - since;
+}
+
+bool MountLeases::is_reader(std::uint64_t mount) const {
+  const Lease* lease = find_or_null(leases_, mount);
+  return lease != nullptr && lease->is_reader;
+}
+
+bool MountLeases::note_kept_out(std::uint64_t reader, InodeId file, const bus::FileLock& wanted) {
+  const std::uint64_t term = state_.mounts().find(reader)->term;
+  KeptOut& writer = leases_[reader].kept_out[file];
+  if (writer.term != term) writer = {wanted, executor_.now(), term};
+  return executor_.now() - writer.since >= kReaderPatience;
+}
+
+void MountLeases::forget_admitted(std::uint64_t mount) {
+  std::erase_if(leases_[mount].kept_out, [&](const auto& one) {
+    const HeldLocks* held = find_or_null(state_.mounts().holders(one.first), mount);
+    return held == nullptr || held->conflict_with(one.second.wanted) == nullptr;
+  });
+}
+
+void MountLeases::withhold(std::uint64_t mount) {
+  const MountSession& session = *state_.mounts().find(mount);
+  if (std::exchange(leases_[mount].withheld_term, session.term) == session.term) return;
+  log::warn("reader_keeps_writer_out",
+            {{"mount", fmt::format("{:016x}", mount)}, {"host", session.host}, {"key", session.key}});
+}
+
+bool MountLeases::is_withheld(std::uint64_t mount) const {
+  const Lease* lease = find_or_null(leases_, mount);
+  const MountSession* session = state_.mounts().find(mount);
+  return lease != nullptr && session != nullptr && lease->withheld_term == session->term;
 }
 
 void MountLeases::set_version(std::uint64_t mount, std::string_view version) {

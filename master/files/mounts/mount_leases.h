@@ -3,6 +3,9 @@
 // Soft state. A session that this leader has not heard from counts as heard when it began to lead, so every session gets
 // a full lease after a failover.
 //
+// A reader's key must not stop writers for ever. Its session is fenced only after its lease has expired, like any other,
+// because it may be reading until then. So the leader withholds the lease of a reader that has kept a writer out too long.
+//
 // Owned by Mounts; lives on its loop.
 #pragma once
 
@@ -26,7 +29,8 @@ class MountLeases {
 
   // Called when this master begins to serve.
   void start() { began_ = executor_.now(); }
-  void renew(std::uint64_t mount) { leases_[mount].heard = executor_.now(); }
+  // unavailable: the lease is withheld.
+  Result<> renew(std::uint64_t mount, bool is_reader);
   // nullopt: the session has sent nothing to this leader.
   std::optional<Instant> heard(std::uint64_t mount) const;
   // A poll that is longer than half a lease announces that an idle session will send nothing before `until`.
@@ -34,6 +38,15 @@ class MountLeases {
   // The announced pause of a session without locks does not count.
   Duration silence(std::uint64_t mount) const;
   bool expired(std::uint64_t mount) const { return silence(mount) > kLease; }
+
+  bool is_reader(std::uint64_t mount) const;
+  // Notes that a writer wants a lock which conflicts with one of this reader. Returns whether that has lasted too long.
+  bool note_kept_out(std::uint64_t reader, InodeId file, const bus::FileLock& wanted);
+  // The session's locks have changed, so it may no longer keep those writers out.
+  void forget_admitted(std::uint64_t mount);
+  // Refuses to renew the lease in the session's present term.
+  void withhold(std::uint64_t mount);
+  bool is_withheld(std::uint64_t mount) const;
 
   void set_counters(std::uint64_t mount, const bus::MountCounters& counters) { leases_[mount].counters = counters; }
   bus::MountCounters counters(std::uint64_t mount) const;
@@ -58,12 +71,20 @@ class MountLeases {
   void forget_ended();
 
  private:
+  struct KeptOut {
+    bus::FileLock wanted;
+    Instant since;
+    std::uint64_t term = 0;  // of the reader
+  };
   struct Lease {
     std::optional<Instant> heard;
     Instant idle_until{};
     bus::MountCounters counters;
     std::string version;
     std::map<InodeId, Instant> recalls;
+    bool is_reader = false;
+    std::map<InodeId, KeptOut> kept_out;
+    std::uint64_t withheld_term = 0;
     WaitList<> news;
   };
 

@@ -34,7 +34,7 @@ bus::MountLook::Space space_for(const MasterState& state, SpaceOutlook& outlook,
   for (InodeId at = directory; at.value != 0; at = names.inode(at)->parent) {
     const bus::Policy* policy = names.policies().find(at);
     if (policy == nullptr) continue;
-    limit_to_quota(policy->quota_bytes, names.usage(at).bytes, space.total, space.free);
+    limit_to_quota(policy->quota_bytes, names.usage(at).stored(), space.total, space.free);
     limit_to_quota(policy->quota_files, names.usage(at).names(), space.files, space.files_free);
   }
   return space;
@@ -51,7 +51,7 @@ void add_room(bus::InodeRecord& record, const MasterState& state, const ServerTa
   std::uint64_t total = 0, free = UINT64_MAX;
   for (InodeId at = record.parent; at.value != 0; at = names.inode(at)->parent) {
     if (const bus::Policy* policy = names.policies().find(at))
-      limit_to_quota(policy->quota_bytes, names.usage(at).bytes, total, free);
+      limit_to_quota(policy->quota_bytes, names.usage(at).stored(), total, free);
   }
   if (free != UINT64_MAX) record.room = std::min(record.room, free / kWritersOfQuota);
 }

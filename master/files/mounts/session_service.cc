@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/map_lookup.h"
 #include "base/runtime/chores.h"
 #include "master/files/mounts/mount_caller.h"
 #include "master/files/mounts/mount_space.h"
@@ -19,6 +20,23 @@ constexpr Duration kSessionsTick = 1s;
 constexpr Duration kSilenceMax = 24h;
 constexpr Duration kRenewInLogEvery = 1h;
 constexpr std::size_t kMountsPageBytesMax = 256 << 10;
+
+// A token or an exclusive lock would count as a write when the session is fenced.
+Result<> restrict_to_reader(const MountSessions& sessions, bus::MountApply& batch) {
+  std::size_t more = 0;
+  for (bus::MountStep& step : batch.steps) {
+    if (step.kind != bus::MountStep::Kind::lock || std::ranges::any_of(step.locks, &bus::FileLock::exclusive))
+      return fail(Code::not_allowed, "a reader's key can only take shared locks");
+    step.flags = 0;
+    const HeldLocks* held = find_or_null(sessions.holders(step.inode), batch.mount);
+    more += step.locks.size() - std::min(step.locks.size(), held == nullptr ? 0 : held->locks.size());
+  }
+  const MountSession& session = *sessions.find(batch.mount);
+  constexpr std::size_t kShare = MountSessions::kLimitedShare.locks;
+  if (more > 0 && batch.number > session.number && sessions.share_of(session.key).locks + more > kShare)
+    return fail(Code::too_large, "the mounts of this key have reached the limit of {} locks", kShare);
+  return {};
+}
 
 }  // namespace
 
@@ -66,14 +84,14 @@ void SessionService::observe(Sheet& sheet) const {
 }
 
 Task<bus::Done> SessionService::open(bus::MountOpen ask, bus::Caller caller) {
-  const bool limited = !limit_of(caller).empty();
+  const bool limited = !limit_of(caller).empty() || is_reader(caller);
   OpenMountOp op{ask.mount, key_name_of(caller), std::move(ask.host), std::move(ask.mountpoint), std::move(ask.path),
                  limited};
   const bool key_full = limited && state_.mounts().share_of(op.key).sessions >= MountSessions::kLimitedShare.sessions;
   if ((key_full || state_.mounts().all().size() >= MountSessions::kMax) && state_.mounts().find(ask.mount) == nullptr)
     co_await make_room(key_full ? op.key : std::string());
   (void)co_await journal_.commit(std::move(op), {}, 0, caller.index);
-  leases_.renew(ask.mount);
+  co_await leases_.renew(ask.mount, is_reader(caller));
   co_return bus::Done{};
 }
 
@@ -99,7 +117,8 @@ Task<bus::MountApply::Reply> SessionService::apply(bus::MountApply ask, bus::Cal
   MountBatchOp op{ask.mount,           ask.term,         ask.number,         {},
                   key_name_of(caller), limit_of(caller), defaults_.replicas, defaults_.trash};
   (void)co_await state_.mounts().find(ask.mount, op.key);
-  leases_.renew(ask.mount);
+  if (is_reader(caller)) co_await restrict_to_reader(state_.mounts(), ask);
+  co_await leases_.renew(ask.mount, is_reader(caller));
   for (bus::MountStep& step : ask.steps) {
     // The refusal goes through the log, because another copy of this batch may be on its way there.
     if (step.kind == bus::MountStep::Kind::store && !packs_.may_store(step, caller)) step.pack = {};
@@ -128,6 +147,7 @@ Task<bus::MountApply::Reply> SessionService::apply(bus::MountApply ask, bus::Cal
   }
   if (!locks) co_return reply;
   (void)leases_.recalled(ask.mount);  // forgets the recalls of the tokens that came back
+  leases_.forget_admitted(ask.mount);
   leases_.tell_locks();
   co_return reply;
 }
@@ -174,7 +194,7 @@ Task<> SessionService::make_room(std::string key) {
 Task<> SessionService::maintain() {
   leases_.forget_ended();
   RenewMountsOp renew;
-  std::vector<std::uint64_t> revoked, abandoned;
+  std::vector<std::uint64_t> to_fence, abandoned;
   std::set<std::uint64_t> silent, newly_silent;
   bool due = false;
   for (const auto& [mount, session] : state_.mounts().all()) {
@@ -184,10 +204,10 @@ Task<> SessionService::maintain() {
     const bool used = leases_.heard(mount) && leases_.silence(mount) < kRenewInLogEvery;
     if (used) renew.mounts.push_back(mount);
     due = due || (used && unlogged > to_ms(kRenewInLogEvery));
-    if (session.revoked) revoked.push_back(mount);
+    if (session.revoked || (leases_.is_withheld(mount) && leases_.expired(mount))) to_fence.push_back(mount);
     if (!used && unlogged > to_ms(kSilenceMax + kRenewInLogEvery) && leases_.expired(mount)) abandoned.push_back(mount);
   }
-  for (const std::uint64_t mount : revoked) fence_.start(mount);
+  for (const std::uint64_t mount : to_fence) fence_.start(mount);
   silent_ = std::move(silent);
   if (!newly_silent.empty()) co_await announce_overwrites(std::move(newly_silent));
   if (due) (void)co_await journal_.commit(std::move(renew));

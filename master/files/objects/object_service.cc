@@ -21,6 +21,7 @@ Task<bus::FileInfo> ObjectService::commit(bus::CommitFile ask, bus::Caller calle
   op.keep = defaults_.trash;
   op.replicas = defaults_.replicas;
   std::string path = join_path(ask.top, ask.key);
+  if (ask.content == unfinished) co_await layout_.holes.prepare_quota(ask.inode, ask.size);
   // A stream of uploads must not keep a snapshot from finding its tree frozen.
   if (ask.content == unfinished && state_.names().is_unfinished(ask.inode))
     co_await layout_.freezer.wait_until_writable(state_.names().directory_of(ask.inode));

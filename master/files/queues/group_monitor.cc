@@ -11,6 +11,11 @@ constexpr std::size_t kMarksMax = 64;
 constexpr std::size_t kArrivalsCompared = 16;  // the file with the lowest number may have been rewritten
 constexpr Duration kLookTime = 5s;
 
+std::uint64_t bytes_in(const MasterState& state, InodeId queue, bus::RecordRange range) {
+  const std::uint64_t from = state.offset_of(queue, range.from);
+  return std::max(from, state.offset_of(queue, range.to)) - from;
+}
+
 }  // namespace
 
 void GroupMonitor::note_member(const Key& key, ClientId member, Duration lasts) {
@@ -91,9 +96,9 @@ GroupMonitor::Waiting GroupMonitor::waiting(const Key& key) const {
     }
   } else if (const ConsumerGroup* queue = state_.groups().find(key.first, key.second)) {
     if (const std::deque<SizeMark>& marks = observed_.at(key).marks; !marks.empty())
-      add(marks.back().size - queue->frontier, marks.front().time);
+      add(bytes_in(state_, key.first, {queue->frontier, marks.back().size}), marks.front().time);
     for (const TakenRange& one : queue->taken)
-      add(is_first_attempt(one) ? 0 : one.range.to - one.range.from, one.since);
+      add(is_first_attempt(one) ? 0 : bytes_in(state_, key.first, one.range), one.since);
   }
   return waiting;
 }
@@ -183,10 +188,11 @@ GroupMonitor::Group GroupMonitor::describe(const Key& key, std::size_t under_way
 GroupMonitor::Group GroupMonitor::describe(const Key& key, const ConsumerGroup& group) const {
   Group shown = describe(key, group.taken.size());
   shown.frontier = group.frontier;
+  shown.gaps = state_.gaps_before(key.first, group.frontier);
   const WallMs time = now();
   WallMs oldest = time;
   if (const std::deque<SizeMark>& marks = observed_.at(key).marks; !marks.empty()) {
-    shown.backlog = marks.back().size - group.frontier;
+    shown.backlog = bytes_in(state_, key.first, {group.frontier, marks.back().size});
     oldest = std::min(oldest, marks.front().time);
   }
   for (const TakenRange& one : group.taken) {

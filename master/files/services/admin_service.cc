@@ -82,7 +82,7 @@ std::size_t AdminService::needed_for_writing() const {
 
 ClusterSpace AdminService::space(std::uint64_t expected) const {
   const std::size_t needed = needed_for_writing();
-  ClusterSpace space = measure_space(servers_, needed, settings_.replicas, state_.names().trashed().bytes, now(),
+  ClusterSpace space = measure_space(servers_, needed, settings_.replicas, state_.names().trashed().stored(), now(),
                                      expected, state_.directives().draining());
   // While servers refuse to put garbage away, more of it frees nothing there. The others may be enough.
   if (collector_.count_willing() < needed) space.due_from_trash = 0;

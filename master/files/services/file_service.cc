@@ -29,6 +29,7 @@ void FileService::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&FileService::set_attributes>(*this);
   endpoint.serve<&FileService::stat>(*this);
   endpoint.serve<&FileService::stat_inode>(*this);
+  endpoint.serve<&FileService::list_gaps>(*this);
   endpoint.serve<&FileService::exists>(*this);
   endpoint.serve<&FileService::list>(*this);
   endpoint.serve<&FileService::rename>(*this);
@@ -85,7 +86,7 @@ Task<bus::FileInfo> FileService::finish_file(bus::FinishFile ask, bus::Caller ca
     co_await fail(Code::not_found, "{}: the master was restored while this file was being written; write it again",
                   ask.path);
   }
-  if (before_finishing_) co_await before_finishing_(ask.inode);
+  if (before_finishing_) co_await before_finishing_(ask.inode, ask.size);
   FinishFileOp op{ask.inode, ask.path, ask.size, ask.replace, 0, ask.attributes};
   auto fill_in = [this](FinishFileOp& one) { fill_in_trash(one); };
   co_return co_await change(std::move(op), fill_in, std::move(ask.path), caller);
@@ -122,6 +123,8 @@ Task<bus::FileInfo> FileService::stat_inode(bus::StatInode ask, bus::Caller call
   if (state_.names().inode(ask.inode) == nullptr) co_await fail(Code::not_found, "inode {} does not exist", ask.inode);
   co_return state_.info(ask.inode, path_for_caller(state_.names(), ask.inode, caller));
 }
+
+Task<bus::ListGaps::Reply> FileService::list_gaps(bus::ListGaps ask, bus::Caller) { co_return answer(state_, ask); }
 
 Task<bus::Exists::Reply> FileService::exists(bus::Exists ask, bus::Caller) { co_return answer(state_, ask); }
 

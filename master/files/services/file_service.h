@@ -24,7 +24,9 @@ class FileService {
   void serve(bus::Endpoint& endpoint);
   // An upload gets its name only after `wait` has returned. Otherwise a stream of uploads could keep a snapshot from ever
   // finding all chunks of its tree frozen.
-  void before_finishing(std::function<Task<>(InodeId file)> wait) { before_finishing_ = std::move(wait); }
+  void before_finishing(std::function<Task<>(InodeId file, std::uint64_t size)> wait) {
+    before_finishing_ = std::move(wait);
+  }
 
   Task<bus::FileInfo> create(bus::CreateFile ask, bus::Caller caller);
   Task<bus::FileInfo> begin_file(bus::BeginFile ask, bus::Caller caller);
@@ -35,6 +37,7 @@ class FileService {
   Task<bus::FileInfo> make_directory(bus::MakeDirectory ask, bus::Caller caller);
   Task<bus::FileInfo> stat(bus::Stat ask, bus::Caller caller);
   Task<bus::FileInfo> stat_inode(bus::StatInode ask, bus::Caller caller);
+  Task<bus::ListGaps::Reply> list_gaps(bus::ListGaps ask, bus::Caller caller);
   Task<bus::Exists::Reply> exists(bus::Exists ask, bus::Caller caller);
   Task<bus::List::Reply> list(bus::List ask, bus::Caller caller);
   Task<bus::FileInfo> rename(bus::Rename ask, bus::Caller caller);
@@ -51,7 +54,7 @@ class FileService {
   const MasterState& state_;
   Journal& journal_;
   const Defaults defaults_;
-  std::function<Task<>(InodeId)> before_finishing_;
+  std::function<Task<>(InodeId, std::uint64_t)> before_finishing_;
 };
 
 }  // namespace gfs::master

@@ -137,7 +137,7 @@ void LiveSizes::note(const std::vector<bus::Event>& events) {
     }
     const auto found = files_.find(event.inode);
     if (found == files_.end()) continue;
-    if (truncated || (event.kind == "file.grown" && event.size >= found->second.size)) {
+    if (truncated || (event.kind == "file.grown" && event.size + event.gaps >= found->second.size)) {
       forget(event.inode);
     } else {
       announce(event.inode);
@@ -168,7 +168,8 @@ void LiveSizes::announce(InodeId file) {
   events.front().kind = "file.grown";
   events.front().path = state_.names().path_of(file);
   events.front().inode = file;
-  events.front().size = grown.size;
+  events.front().gaps = state_.gaps_before(file, grown.size);
+  events.front().size = grown.size - events.front().gaps;
   if (events.front().path.empty()) return;  // it is in the trash
   std::size_t budget = kLinkBytesMax;
   repeat_for_other_names(state_.names(), events, budget);

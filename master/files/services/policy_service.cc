@@ -74,7 +74,8 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
     reply.effective.quota_files = reply.effective.quota_bytes = Policy::kInherit;
     reply.files = 1;
     reply.begin = names.retention().begin(id);
-    reply.bytes = inode.size - reply.begin;
+    reply.expired_gaps = names.retention().expired_gaps(id);
+    reply.bytes = names.whole(id).stored();
   } else {
     if (const Policy* own = names.policies().find(id)) reply.own = *own;
     if (const auto source = state_.work().sources().find(id); source != state_.work().sources().end()) {
@@ -84,7 +85,7 @@ Task<bus::GetPolicy::Reply> PolicyService::get_policy(bus::GetPolicy ask, bus::C
     const Usage below = names.usage(id);
     reply.files = below.files;
     reply.directories = below.directories;
-    reply.bytes = below.bytes;
+    reply.bytes = below.stored();
   }
   otherwise(reply.effective.replicas, defaults_.replicas);
   const bool three = reply.effective.replicas >= 3 && state_.servers().size() >= 3;

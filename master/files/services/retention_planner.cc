@@ -42,8 +42,10 @@ std::optional<TrimHeadOp> plan_retention(const MasterState& state, InodeId file,
 
   const auto begin = static_cast<std::uint32_t>(retention.begin(file) / state.chunk_size());
   std::uint32_t upto = rule.age > 0 ? old_chunks(marks, now - rule.age) : 0;
-  if (rule.bytes > 0 && inode.size > rule.bytes)
-    upto = std::max(upto, static_cast<std::uint32_t>((inode.size - rule.bytes) / state.chunk_size()));
+  if (const std::uint64_t size = state.size_of(file); rule.bytes > 0 && size > rule.bytes) {
+    const std::uint64_t first_kept = state.end_address(file, size - rule.bytes + 1) - 1;
+    upto = std::max(upto, static_cast<std::uint32_t>(first_kept / state.chunk_size()));
+  }
   upto = std::min(upto, last_sealed + (MUTANT("records_let_go") ? 1 : 0));
   if (upto > begin) {
     upto = std::min(upto, begin + kLetGoAtOnce);

@@ -47,7 +47,7 @@ bool add_if_useful(const MasterState& state, InodeId item, std::uint64_t due,
                                                    : names.usage(item);
   if (below.files > 0 && (!frees_room || has_chunk(state, item, frees_room, examined))) {
     plan.items.push_back(item);
-    plan.bytes += below.bytes > 0 ? below.bytes : kUnknownSize;
+    plan.bytes += below.stored() > 0 ? below.stored() : kUnknownSize;
   }
   return plan.bytes < due && plan.items.size() < kPlannedItemsMax && ++examined < kExaminedMax;
 }

@@ -32,6 +32,7 @@ void StaleReads::serve(bus::Endpoint& endpoint) {
   endpoint.serve<&StaleReads::answer_from_copy<bus::List>>(*this);
   endpoint.serve<&StaleReads::answer_from_copy<bus::ListTree>>(*this);
   endpoint.serve<&StaleReads::answer_from_copy<bus::ListUsage>>(*this);
+  endpoint.serve<&StaleReads::answer_from_copy<bus::ListGaps>>(*this);
   endpoint.serve<&StaleReads::list_trash>(*this);
   endpoint.serve<&StaleReads::list_snapshots>(*this);
   endpoint.serve<&StaleReads::answer_from_copy<bus::CompareTrees>>(*this);
@@ -90,13 +91,18 @@ Task<bus::LocateForRead::Reply> StaleReads::locate_for_read(bus::LocateForRead a
   bus::LocateForRead::Reply reply;
   reply.begin = there->names().retention().begin(ask.inode);
   reply.size = inode->size;
+  reply.gaps = there->gaps_before(ask.inode, reply.size);
+  reply.expired_gaps = there->gaps_before(ask.inode, reply.begin);
   reply.chunks = inode->chunks;
+  const std::uint64_t after = std::uint64_t{ask.first} + std::min(ask.count, kPageMax);
+  reply.next = there->chunks().next(ask.inode, after).value_or(inode->chunks);
   for (ChunkHandle handle : there->chunks().range(ask.inode, ask.first, std::min(ask.count, kPageMax))) {
     const Chunk chunk = *there->chunks().find(handle);
     if (chunk.configuration.unwritten) continue;
     bus::ChunkLayout& one = reply.layout.emplace_back(layout(*there, handle, chunk));
     if (part && chunk.index == 0) one.set_part(part->offset, part->size);
     if (!one.packed) one.synced = static_cast<std::int64_t>(there->synced_length(*inode, chunk));
+    one.gaps = there->gaps_before(ask.inode, chunk.index * there->chunk_size());
     one.min_length = min_length_of(*there, ask.inode, chunk);
     add_ticket(one, caller, keys_, false, there->time_at(endpoint_->executor().now()));
   }

@@ -110,8 +110,8 @@ Task<> TrashService::drop_unfinished() {
 std::uint64_t TrashService::stored_bytes() const {
   const Namespace& names = state_.names();
   const InodeId snapshots = names.snapshots().directory();
-  return names.usage(Namespace::kRoot).bytes + names.trashed().bytes -
-         (snapshots.value != 0 ? names.usage(snapshots).bytes : 0);
+  return names.usage(Namespace::kRoot).stored() + names.trashed().stored() -
+         (snapshots.value != 0 ? names.usage(snapshots).stored() : 0);
 }
 
 // Writers are expected to continue at their recent rate. Otherwise they would fill a small disk before a purge has freed

@@ -38,6 +38,8 @@ Task<bus::ReportWritten::Reply> WrittenService::report(bus::ReportWritten ask, b
   for (bus::ReportWritten::Written& written : ask.chunks) {
     if (written.overwritten_ms > 0) written.overwritten_ms = std::max<WallMs>(written.overwritten_ms - lead, 1);
     gather(written, ask, files);
+    if (const std::optional<Chunk> chunk = state_.chunks().find(written.handle))
+      holes_.note({chunk->inode, chunk->index, chunk->index + 1});
   }
   std::vector<Task<>> records;
   for (const auto& [file, change] : files) records.push_back(record(file, change));

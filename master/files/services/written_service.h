@@ -14,14 +14,16 @@
 #include "bus/endpoint.h"
 #include "bus/messages/cluster/written_chunks.h"
 #include "master/cluster/layout/file_syncer.h"
+#include "master/cluster/layout/hole_survey.h"
 #include "master/log/journal/journal.h"
 
 namespace gfs::master {
 
 class WrittenService {
  public:
-  WrittenService(const MasterState& state, Journal& journal, const ServerTable& servers, FileSyncer& syncer)
-      : state_(state), journal_(journal), servers_(servers), syncer_(syncer) {}
+  WrittenService(const MasterState& state, Journal& journal, const ServerTable& servers, FileSyncer& syncer,
+                 HoleSurvey& holes)
+      : state_(state), journal_(journal), servers_(servers), syncer_(syncer), holes_(holes) {}
 
   void serve(bus::Endpoint& endpoint);
 
@@ -46,6 +48,7 @@ class WrittenService {
   Journal& journal_;
   const ServerTable& servers_;
   FileSyncer& syncer_;
+  HoleSurvey& holes_;
 };
 
 }  // namespace gfs::master

@@ -183,7 +183,7 @@ Task<std::string> OverviewService::present() {
   const HealthService::Report report = co_await from_.health.report();
   const bus::ListRepairs::Reply repair = co_await repairs();
   const Trends& trends = from_.history.trends();
-  const std::uint64_t stored = from_.state.names().usage(Namespace::kRoot).bytes;
+  const std::uint64_t stored = from_.state.names().usage(Namespace::kRoot).stored();
   co_return bus::json_line({{"v", 1},
                             {"status", bus::json_of(report.facts.status)},
                             {"summary", report.diagnosis.summary},

@@ -20,7 +20,7 @@ constexpr double kUnlimited = std::numeric_limits<double>::infinity();
 constexpr std::array kFillKinds{WorkAlarm::Kind::fills_bytes, WorkAlarm::Kind::fills_names};
 
 std::array<double, 2> amounts_of(const Usage& usage) {
-  return {static_cast<double>(usage.bytes), static_cast<double>(usage.names())};
+  return {static_cast<double>(usage.stored()), static_cast<double>(usage.names())};
 }
 
 double steady_rate(const std::deque<std::array<double, 2>>& samples, std::size_t unit) {
@@ -135,7 +135,7 @@ FillForecast::Amounts FillForecast::room_of_rules(InodeId id, const Directory& d
     limit_age(rule.age, 0);
     limit_age(rule.age, 1);
     if (rule.bytes > 0) {
-      const double left = static_cast<double>(rule.bytes) - static_cast<double>(names.usage(holder).bytes);
+      const double left = static_cast<double>(rule.bytes) - static_cast<double>(names.usage(holder).stored());
       room[0] = std::min(room[0], left);
       if (directory.rate[0] > 0) room[1] = std::min(room[1], left * directory.rate[1] / directory.rate[0]);
     }

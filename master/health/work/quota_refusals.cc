@@ -87,7 +87,7 @@ void QuotaRefusals::note_cleanup(const WorkAlarm& alarm, Refused& refused, WallM
   if (names.inode(refused.partial) != nullptr && is_live(names, refused.partial)) return;
   if (names.inode(refused.directory) == nullptr || MUTANT("cleanup_ends_refusals")) return;
   refused.has_cleaned_up = true;
-  refused.wanted += is_of_names(alarm) ? refused.partial_usage.names() : refused.partial_usage.bytes;
+  refused.wanted += is_of_names(alarm) ? refused.partial_usage.names() : refused.partial_usage.stored();
   refused.usage = names.usage(refused.directory);
 }
 
@@ -119,7 +119,7 @@ std::int64_t QuotaRefusals::quota_of(InodeId directory, bool of_names) const {
 
 std::uint64_t QuotaRefusals::used(InodeId directory, bool of_names) const {
   const Usage usage = state_.names().usage(directory);
-  return of_names ? usage.names() : usage.bytes;
+  return of_names ? usage.names() : usage.stored();
 }
 
 bool QuotaRefusals::fits(InodeId limited, bool of_names, std::uint64_t wanted) const {
@@ -139,7 +139,7 @@ bool QuotaRefusals::has_ended(const WorkAlarm& alarm, const Refused& refused, Wa
   const Usage usage = names.usage(refused.directory);
   if (of_names) return usage.names() < refused.usage.names();
   if (MUTANT("any_write_ends_refusals")) return usage != refused.usage;
-  return usage.files < refused.usage.files && usage.bytes < refused.usage.bytes;
+  return usage.files < refused.usage.files && usage.stored() < refused.usage.stored();
 }
 
 }  // namespace gfs::master

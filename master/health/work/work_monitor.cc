@@ -199,7 +199,7 @@ Task<> WorkMonitor::observe(Sheet& sheet) {
       return quota > 0 ? static_cast<double>(part) / static_cast<double>(quota) : 0;
     };
     sheet.gauge("gfs_quota_used_ratio", "The used share of a directory's quota of bytes or files, whichever is larger.",
-                std::max(share(used.bytes, policy.quota_bytes), share(used.names(), policy.quota_files)),
+                std::max(share(used.stored(), policy.quota_bytes), share(used.names(), policy.quota_files)),
                 {{"path", shown_name(state.names().path_of(directory))}});
     return ++count < kWorkSeriesMax;
   });

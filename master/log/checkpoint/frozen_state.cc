@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/encoding/little_endian.h"
+#include "master/state/gap_scan.h"
 #include "master/state/namespace/consistency.h"
 
 namespace gfs::master {
@@ -66,6 +67,7 @@ void FrozenState::freeze_small_tables(const MasterState& state) {
   stacked_[PieceKind::groups] = tables.groups.freeze();
   stacked_[PieceKind::claims] = tables.claims.freeze();
   stacked_[PieceKind::barred_files] = tables.names.trash().freeze_barred();
+  stacked_[PieceKind::holes] = tables.names.holes().freeze();
   stacked_[PieceKind::work] = tables.work.freeze();
   stacked_[PieceKind::mounts] = tables.mounts.freeze();
   stacked_[PieceKind::directory_groups] = tables.directory_groups.freeze();
@@ -250,6 +252,8 @@ Result<> StateLoader::add(PieceKind kind, std::string_view piece) {
       return state_.tables_.cuts.load(piece);
     case PieceKind::barred_files:
       return state_.tables_.names.trash().load_barred(piece);
+    case PieceKind::holes:
+      return state_.tables_.names.holes().load(piece);
     case PieceKind::work:
       return state_.tables_.work.load(piece);
     case PieceKind::claims:
@@ -380,6 +384,11 @@ Result<MasterState> StateLoader::finish() {
   Result<> owned =
       state_.tables_.chunks.check_loaded([this](InodeId inode) { return state_.check_file(inode).has_value(); });
   if (!owned) return fail(std::move(owned));
+  Namespace& names = state_.tables_.names;
+  for (const InodeId file : names.inodes().appended_files())
+    scan_gaps(names, state_.chunks(), state_.chunk_size(), file);
+  if (state_.rules().counts_offsets) names.stop_counting_gaps();
+  if (state_.rules().settles_copies) names.settle_copies();
   for (const auto& [key, schedule] : state_.schedules().all()) {
     const auto exists = [this](InodeId head) { return state_.names().snapshots().find(head) != nullptr; };
     if (!std::ranges::all_of(schedule.snapshots, exists))

@@ -63,9 +63,10 @@ enum class PieceKind : std::uint8_t {
   undeletes = 43,
   cuts = 44,
   barred_files = 45,
-  work = 46
+  work = 46,
+  holes = 47
 };
-inline constexpr PieceKind kLastPiece = PieceKind::work;
+inline constexpr PieceKind kLastPiece = PieceKind::holes;
 
 class FrozenState {
  public:

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/id.h"
@@ -50,6 +51,8 @@ struct Chunk {
   Version frozen;                // ... since this version; {0}: it is not shared
   // The last time that a backed-up file dropped the chunk, or 0. A pinned chunk counts as shared with the backup.
   WallMs pinned = 0;
+  // From log level 10 on, for a chunk with holes: the bytes that it stored when it was last measured.
+  std::optional<std::uint64_t> stored = {};
   bool shared() const { return references > 1 || pinned != 0; }
   bool operator==(const Chunk&) const = default;
 };
@@ -58,6 +61,12 @@ struct Chunk {
 struct ChunkPart {
   std::uint64_t offset = 0, size = 0;
   bool operator==(const ChunkPart&) const = default;
+};
+
+// The chunks [first, end) of a file.
+struct ChunkRange {
+  InodeId file;
+  std::uint32_t first = 0, end = kChunksMax;
 };
 
 // A chunk that no file has any more, and the servers that may still hold it.

@@ -19,6 +19,8 @@ enum Flags : std::uint8_t {
   kShared = 128,  // by several files, or no longer by the file it was made for
 };
 
+constexpr unsigned kSparse = 0x80;  // in the byte of the acknowledgement mode
+
 void put_servers(std::string& text, const std::vector<ServerId>& servers, ServerSlots& slots) {
   put_varint(text, servers.size());
   for (ServerId server : servers) put_varint(text, slots.slot(server));
@@ -85,7 +87,7 @@ std::string encode_chunk(const Chunk& chunk, ServerSlots& slots) {
   if (shared) flags |= kShared;
   std::string text;
   text += static_cast<char>(flags);
-  text += static_cast<char>(configuration.ack);
+  text += static_cast<char>(static_cast<unsigned>(configuration.ack) | (chunk.stored ? kSparse : 0));
   put_varint(text, chunk.goal);
   put_varint(text, chunk.inode.value);
   put_varint(text, chunk.index);
@@ -107,6 +109,7 @@ std::string encode_chunk(const Chunk& chunk, ServerSlots& slots) {
     put_varint(text, chunk.references);
     put_varint(text, chunk.frozen.value);
   }
+  if (chunk.stored) put_varint(text, *chunk.stored);
   return text;
 }
 
@@ -117,7 +120,8 @@ Result<> decode_chunk(std::string_view record, const ServerSlots::Ids& servers, 
   configuration.unwritten = (flags & kUnwritten) != 0;
   configuration.salvage = (flags & kSalvage) != 0;
   chunk.sealed = (flags & kSealed) != 0;
-  configuration.ack = static_cast<bus::AckMode>(reader.byte());
+  const std::uint8_t ack = reader.byte();
+  configuration.ack = static_cast<bus::AckMode>(ack & ~kSparse);
   chunk.goal = reader.small("goal");
   chunk.inode.value = reader.number();
   if (chunk.inode.value == 0 && (flags & kShared) == 0) reader.flaw("no file");
@@ -142,6 +146,8 @@ Result<> decode_chunk(std::string_view record, const ServerSlots::Ids& servers, 
   chunk.pinned = chunk.references == 0 ? static_cast<WallMs>(reader.number()) : 0;
   if (chunk.pinned > 0) chunk.references = reader.small("references");
   chunk.frozen.value = shared ? reader.number() : 0;
+  chunk.stored.reset();
+  if ((ack & kSparse) != 0) chunk.stored = reader.number();
   const bool plain = !chunk.shared() && chunk.inode.value != 0;
   if (chunk.references == 0 || (plain && shared) || chunk.shared() != (chunk.frozen.value > 0))
     reader.flaw("references that make no sense");

@@ -6,6 +6,7 @@
 //   kLone     lone
 //   kSettled  settled version, settled members       (else: this version and these members)
 //   kShared   references, frozen version             (else: 1, 0); a pinned chunk has 0 and its time before them
+//   kSparse   stored bytes                           (this flag is the top bit of `ack`)
 //
 // Numbers are varints. A list of servers is {count, slot...}; a server is its slot in ServerSlots. Fields that few
 // chunks have at a time take no space in the others.

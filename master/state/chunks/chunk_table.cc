@@ -168,6 +168,13 @@ void ChunkTable::set_goal(ChunkHandle handle, std::uint32_t goal) {
   put(handle, *chunk);
 }
 
+void ChunkTable::set_stored(ChunkHandle handle, std::optional<std::uint64_t> stored) {
+  std::optional<Chunk> chunk = find(handle);
+  if (!chunk || chunk->stored == stored) return;
+  chunk->stored = stored;
+  put(handle, *chunk);
+}
+
 void ChunkTable::cut(ChunkHandle handle, std::uint64_t length) {
   std::optional<Chunk> chunk = find(handle);
   if (!chunk || !chunk->sealed || chunk->sealed_length <= length) return;
@@ -189,7 +196,7 @@ ChunkTable::Dropped ChunkTable::drop(InodeId inode, std::uint32_t first, std::ui
     if (pin != 0 && chunk.shared() && !(place.index == 0 && part(inode))) chunk.pinned = pin;
     if (!leave(place, handle, chunk)) continue;
     dropped.chunks.push_back({handle, chunk.configuration.version, std::move(chunk.configuration.members), chunk.index,
-                              chunk.sealed ? chunk.sealed_length : 0});
+                              chunk.stored.value_or(chunk.sealed ? chunk.sealed_length : 0)});
   }
   return dropped;
 }
@@ -250,6 +257,16 @@ std::uint32_t ChunkTable::end(InodeId inode) const {
   return end;
 }
 
+std::optional<std::uint32_t> ChunkTable::next(InodeId inode, std::uint64_t index) const {
+  std::optional<std::uint32_t> found;
+  if (index >= kChunksMax) return found;
+  walk_file(inode, static_cast<std::uint32_t>(index), [&found](std::uint32_t first, ChunkHandle) {
+    found = first;
+    return false;
+  });
+  return found;
+}
+
 ChunkHandle ChunkTable::sealed_before(InodeId inode, std::uint32_t index) const {
   ChunkHandle nearest;
   files_.walk_back({inode, index}, [&](Place place, std::string_view record) {
@@ -275,6 +292,7 @@ std::string ChunkTable::dump() const {
     text += fmt::format(" settled v{}", configuration.settled);
     for (ServerId one : configuration.settled_members) text += fmt::format(" {}", one);
     if (chunk.shared()) text += fmt::format(" references {} since v{}", chunk.references, chunk.frozen);
+    if (chunk.stored) text += fmt::format(" stores {}", *chunk.stored);
     if (chunk.pinned != 0) text += fmt::format(" pinned at {}", chunk.pinned);
     text += "\n";
     return true;

@@ -116,6 +116,7 @@ class ChunkTable {
   // Only the first call counts.
   void seal(ChunkHandle handle, std::uint64_t length);
   void set_goal(ChunkHandle handle, std::uint32_t goal);
+  void set_stored(ChunkHandle handle, std::optional<std::uint64_t> stored);
   // Shortens a sealed chunk that is longer.
   void cut(ChunkHandle handle, std::uint64_t length);
   // Removes the file's chunks from an index on, up to `end`. Returns those that no file has any more, and the number of
@@ -131,6 +132,8 @@ class ChunkTable {
   void claim(ChunkHandle handle, InodeId inode, std::uint32_t goal);
   // Highest index of the file's chunks + 1.
   std::uint32_t end(InodeId inode) const;
+  // The index of the file's first chunk from this one on; nothing if there is none.
+  std::optional<std::uint32_t> next(InodeId inode, std::uint64_t index) const;
   // The nearest sealed chunk before the index; {0}: there is none.
   ChunkHandle sealed_before(InodeId inode, std::uint32_t index) const;
 

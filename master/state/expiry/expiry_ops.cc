@@ -22,7 +22,7 @@ constexpr std::size_t kPathBytesMax = 2 << 20;
 // Returns whether a file and its companions are unchanged, unused and still beyond a limit.
 bool is_still_due(const StateUpdate& update, const ExpireFilesOp& op, std::span<const ExpireFilesOp::File> family) {
   const ExpiryRule& rule = *update.tables.expiry.find(op.directory);
-  const std::uint64_t used = update.names.usage(op.directory).bytes;
+  const std::uint64_t used = update.names.usage(op.directory).stored();
   return std::ranges::all_of(family, [&](const ExpireFilesOp::File& file) {
     const InodeId name = name_under_rule(update.state, op.directory, file.inode);
     if (name.value == 0 || ages_from(update.names, name, rule) != file.from) return false;

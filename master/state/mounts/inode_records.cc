@@ -1,7 +1,6 @@
 #include "master/state/mounts/inode_records.h"
 
 #include <algorithm>
-#include <functional>
 
 #include "base/mutant.h"
 #include "master/state/expiry/expirable.h"
@@ -12,29 +11,6 @@ namespace gfs::master {
 namespace {
 
 constexpr std::uint64_t kCountedEntriesMax = 256;
-constexpr std::size_t kGapsMax = 100'000;
-
-// Visits the ranges between the end of a sealed chunk and the next chunk. Only appended files have any.
-void walk_gaps(const MasterState& state, InodeId file,
-               const std::function<bool(std::uint64_t begin, std::uint64_t end)>& visit) {
-  if (!state.names().inode(file)->appends) return;
-  state.chunks().walk_file(file, 0, [&](std::uint32_t index, ChunkHandle handle) {
-    const Chunk chunk = *state.chunks().find(handle);
-    const std::uint64_t first = index * state.chunk_size();
-    return !chunk.sealed || chunk.sealed_length >= state.chunk_size() ||
-           visit(first + chunk.sealed_length, first + state.chunk_size());
-  });
-}
-
-std::uint64_t size_without_gaps(const MasterState& state, InodeId file) {
-  const std::uint64_t size = state.names().inode(file)->bytes();
-  std::uint64_t gaps = state.names().retention().expired_gaps(file);
-  walk_gaps(state, file, [&](std::uint64_t begin, std::uint64_t end) {
-    if (begin < size) gaps += std::min(end, size) - begin;
-    return end < size;
-  });
-  return size - std::min(size, gaps);
-}
 
 std::uint64_t size_of_holes(const MasterState& state, InodeId file) {
   const Inode& inode = *state.names().inode(file);
@@ -95,11 +71,12 @@ bus::InodeRecord record_of(const MasterState& state, InodeId id) {
   record.attributes = {info.mode, info.uid, info.gid, info.mtime_ms, info.mtime_ns};
   record.ctime_ns = inode.ctime_ns;
   if (inode.has_atime) record.atime_ns = inode.atime_ns;
-  record.size = size_without_gaps(state, id);
+  record.size = state.size_of(id);
   record.holes = size_of_holes(state, id);
   record.links = inode.type == FileType::directory ? count_directory_links(names, id)
                                                    : static_cast<std::uint32_t>(count_live_names(names, id));
   if (inode.special != Special::none) record.device = static_cast<std::uint32_t>(inode.size);
+  record.begin = info.begin;
   record.replicas = inode.replicas;
   record.chunks = inode.chunks;
   if (const std::optional<ChunkPart> part = packed_content(state, id)) {
@@ -107,6 +84,7 @@ bus::InodeRecord record_of(const MasterState& state, InodeId id) {
     record.offset = part->offset;
   }
   record.appends = inode.appends;
+  record.append_kind = inode.append_kind;
   record.takes_claims = true;
   record.watched = info.watched;
   record.xattrs = !names.xattrs().find(id).empty();
@@ -120,17 +98,6 @@ std::optional<ChunkPart> packed_content(const MasterState& state, InodeId file) 
   const Inode& inode = *state.names().inode(file);
   const std::optional<ChunkPart> part = inode.chunks == 1 ? state.chunks().part(file) : std::nullopt;
   return part && part->size == inode.size ? part : std::nullopt;
-}
-
-Result<std::vector<std::uint64_t>> list_gaps(const MasterState& state, InodeId file) {
-  std::vector<std::uint64_t> gaps;
-  walk_gaps(state, file, [&](std::uint64_t begin, std::uint64_t) {
-    gaps.push_back(begin);
-    return gaps.size() <= kGapsMax;
-  });
-  if (gaps.size() <= kGapsMax) return gaps;
-  return fail(Code::too_large, "{} has more than {} gaps, which is too many for a mount", state.names().name_of(file),
-              kGapsMax);
 }
 
 }  // namespace gfs::master

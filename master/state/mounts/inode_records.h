@@ -5,7 +5,6 @@
 
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "bus/messages/client/mount.h"
 #include "master/state/state.h"
@@ -19,7 +18,5 @@ Result<> check_visible(const Namespace& names, InodeId id, std::string_view limi
 bus::InodeRecord record_of(const MasterState& state, InodeId id);
 // The part of a pack that is the whole content of a file.
 std::optional<ChunkPart> packed_content(const MasterState& state, InodeId file);
-// See bus::MountLook::Reply::gaps. too_large.
-Result<std::vector<std::uint64_t>> list_gaps(const MasterState& state, InodeId file);
 
 }  // namespace gfs::master

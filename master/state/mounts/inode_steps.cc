@@ -23,9 +23,11 @@ MountBatch::Applied MountBatch::set(const Step& step) {
     const std::uint64_t before = (*file)->size;
     // Bytes that were written were checked when their chunk was allocated.
     const bool reserves = step.offset == bus::SetSize::kNowhere;
-    if (Result<> room = reserves ? check_growth(names_, step.inode, before, step.size) : Result<>(); !room)
-      return fail(std::move(room));
+    if (reserves && !update_.rules().counts_holes) {
+      if (Result<> room = check_growth(names_, step.inode, before, step.size); !room) return fail(std::move(room));
+    }
     touch(step.inode);
+    if (reserves) update_.prepare_extension(step.inode, step.size);
     if (reserves && step.size > before && names_.inode(step.inode)->appends && update_.rules().marks_unpadded_reserves)
       names_.inodes().change(step.inode)->unpadded = true;
     update_.resize_written(step.inode, std::max(before, step.size), step.offset < before);
@@ -48,7 +50,8 @@ MountBatch::Applied MountBatch::store(const Step& step) {
   Result<ChunkHandle> pack;
   if (step.size > 0) pack = find_open_pack(update_.state, step.pack, {step.offset, step.size}, names_.name_of(file));
   if (!pack) return fail(std::move(pack));
-  if (Result<> room = check_growth(names_, file, step.base_size, step.size); !room) return fail(std::move(room));
+  if (Result<> room = check_growth(names_, file, step.base_size - names_.holes().of(file), step.size); !room)
+    return fail(std::move(room));
 
   touch(file);
   names_.change(file)->chunks = 0;
@@ -65,6 +68,7 @@ MountBatch::Applied MountBatch::store(const Step& step) {
   }
   update_.resize_written(file, step.size, step.base_size > 0,
                          (step.flags & Step::kExtends) != 0 && step.size >= step.base_size);
+  update_.recount_holes(file);
   if (step.size < step.base_size) update_.tables.groups.cut(file, step.size, update_.state.index());
   set_given_attributes(file, step);
   if (step.base_size == 0 && step.size == 0) update_.events.changed(file, "attributes");

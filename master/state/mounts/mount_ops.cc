@@ -46,11 +46,11 @@ Result<> precheck(const MasterState& state, const OpenMountOp& op) {
   if (state.mounts().find(op.mount) != nullptr)
     return fail(Code::not_allowed, "the session of mount {:016x} belongs to another key", op.mount);
   if (op.limited && state.mounts().share_of(op.key).sessions >= MountSessions::kLimitedShare.sessions) {
-    return fail(Code::too_large, "the key {} already has {} writable mounts, which is the limit", op.key,
+    return fail(Code::too_large, "the key {} already has {} sessions of mounts, which is the limit", op.key,
                 MountSessions::kLimitedShare.sessions);
   }
   if (state.mounts().all().size() < MountSessions::kMax) return {};
-  return fail(Code::too_large, "there are already {} writable mounts, which is the limit", MountSessions::kMax);
+  return fail(Code::too_large, "there are already {} sessions of mounts, which is the limit", MountSessions::kMax);
 }
 
 Decision apply_op(StateUpdate& update, const OpenMountOp& op) {

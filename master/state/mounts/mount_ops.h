@@ -12,7 +12,7 @@ struct OpenMountOp {
   static constexpr OpTraits traits{"open_mount"};
   std::uint64_t mount = 0;
   std::string key, host, mountpoint, directory;
-  bool limited = false;  // the key is limited to a directory
+  bool limited = false;  // the key is limited to a directory, or is a reader's
   GFS_FIELDS(mount, key, host, mountpoint, directory, limited);
 };
 std::optional<Decision> already_done(const MasterState& state, const OpenMountOp& op);

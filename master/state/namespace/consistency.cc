@@ -12,7 +12,8 @@ namespace gfs::master {
 namespace {
 
 std::string usage_text(const Usage& usage) {
-  return fmt::format("  {} files {} directories {} bytes\n", usage.files, usage.directories, usage.bytes);
+  return fmt::format("  {} files {} directories {} bytes{}\n", usage.files, usage.directories, usage.bytes,
+                     usage.holes == 0 ? "" : fmt::format(" {} in holes", usage.holes));
 }
 
 // Checks that every entry names an inode that nothing else names, and that every directory has as many entries as it
@@ -219,6 +220,10 @@ Result<> check_loaded(Namespace& names) {
       [&](InodeId id) { return names.inode(id) != nullptr; },
       [&](InodeId id, std::uint64_t begin) { return names.file(id) && names.inode(id)->size >= begin; });
   if (!kept) return fail(Code::malformed, "a rule for keeping, or a file's begin, belongs to nothing");
+  for (const auto& [file, holes] : names.holes().all()) {
+    if (!names.file(file) || holes > names.whole(file).bytes)
+      return fail(Code::malformed, "inode {} is no file with room for {} bytes of holes", file, holes);
+  }
   for (const Result<>& rest : {check_snapshots(names), check_nameless(names, names.unfinished()),
                                check_nameless(names, names.packs()), check_links(names), check_xattrs(names)}) {
     if (!rest) return rest;
@@ -246,6 +251,8 @@ std::string dump_names(const Namespace& names) {
     if (found.incomplete) more += "  incomplete\n";
     if (found.written != 0) more += fmt::format("  written {} by {}\n", +found.written, +found.writer);
     if (found.order != 0) more += fmt::format("  order {}\n", +found.order);
+    if (found.append_kind != bus::AppendKind::unknown)
+      more += found.append_kind == bus::AppendKind::records ? "  records\n" : "  raw appends\n";
     if (found.revision != 0) more += fmt::format("  revision {}\n", +found.revision);
     if (const std::string xattrs = names.xattrs().find(id); !xattrs.empty())
       more += fmt::format("  xattrs {} {:08x}\n", xattrs.size(), crc32c(xattrs));
@@ -278,6 +285,7 @@ std::string dump_names(const Namespace& names) {
   names.unfinished().walk(0, {}, nameless);
   names.packs().walk(0, {}, nameless);
   text += names.trash().dump() + names.policies().dump() + names.snapshots().dump() + names.retention().dump();
+  text += names.holes().dump();
   if (names.pending_copy()) text += names.pending_copy()->dump();
   for (InodeId id : {Namespace::kRoot, InodeId{}}) {
     text += usage_text(names.usage(id));

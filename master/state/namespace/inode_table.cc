@@ -10,6 +10,7 @@ namespace gfs::master {
 namespace {
 
 constexpr std::uint8_t kUnpaddedLog = 2;  // in place of the flag `appends`
+constexpr int kAppendKindShift = 2;       // in the same byte
 constexpr std::uint16_t kNoMode = 0xffff;
 constexpr std::uint32_t kTimed = 1u << 31;
 constexpr std::uint8_t kHasAtime = 0x80, kIncomplete = 0x40, kHasWritten = 0x20, kHasOrder = 0x10, kHasRevision = 0x08;
@@ -128,6 +129,18 @@ std::uint64_t InodeTable::capacity() const {
   return slots;
 }
 
+std::vector<InodeId> InodeTable::appended_files() const {
+  std::vector<InodeId> files;
+  const Frozen all = freeze();
+  for (const auto& [number, page] : all.pages_) {
+    for (std::uint64_t i = 0; i < kPage; ++i) {
+      const Inode* inode = page->find(i);
+      if (inode != nullptr && inode->appends) files.push_back({number * kPage + i});
+    }
+  }
+  return files;
+}
+
 InodeTable::Frozen InodeTable::freeze() const {
   Frozen frozen;
   frozen.pages_.reserve(size_ / kPage + 1);
@@ -148,7 +161,8 @@ bool InodeTable::Frozen::next(std::string& piece) {
     put(piece, number * kPage + i);
     put(piece, static_cast<std::uint8_t>(inode.type));
     put(piece, inode.replicas);
-    put(piece, inode.unpadded ? kUnpaddedLog : static_cast<std::uint8_t>(inode.appends));
+    const int appends = inode.unpadded ? kUnpaddedLog : static_cast<int>(inode.appends);
+    put(piece, static_cast<std::uint8_t>(appends | static_cast<int>(inode.append_kind) << kAppendKindShift));
     put(piece, static_cast<std::uint8_t>(inode.ack));
     put(piece, inode.chunks);
     put(piece, inode.size);
@@ -271,7 +285,9 @@ Result<> InodeTable::load(std::string_view piece, InodeId last) {
     Inode inode;
     const auto type = static_cast<FileType>(taker.number<std::uint8_t>());
     inode.replicas = taker.number<std::uint8_t>();
-    const auto appends = taker.number<std::uint8_t>();
+    const auto appends_and_kind = taker.number<std::uint8_t>();
+    const int appends = appends_and_kind % (1 << kAppendKindShift);
+    const auto append_kind = static_cast<bus::AppendKind>(appends_and_kind >> kAppendKindShift);
     inode.appends = appends != 0;
     inode.unpadded = appends == kUnpaddedLog;
     const auto ack = static_cast<bus::AckMode>(taker.number<std::uint8_t>());
@@ -284,6 +300,9 @@ Result<> InodeTable::load(std::string_view piece, InodeId last) {
     inode.type = type;
     inode.ack = ack;
     if (!known) return fail(Code::malformed, "inode {} is neither file, directory nor link", number);
+    if (append_kind > (inode.appends ? bus::AppendKind::raw : bus::AppendKind::unknown))
+      return fail(Code::malformed, "inode {} has an impossible kind of appends", number);
+    inode.append_kind = append_kind;
     if (number == 0 || number > last.value || find(InodeId{number}) != nullptr)
       return fail(Code::malformed, "inode {} comes twice, or was never given (the last one is {})", number, last);
     store(number, inode);

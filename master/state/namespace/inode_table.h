@@ -43,7 +43,8 @@ struct Inode {
   Special special : 3 = Special::none;  // `size` is then the device number, or the inode that a further name refers to
   std::uint8_t replicas = 0;            // files: goal
   std::uint32_t chunks = 0;             // files: highest chunk index + 1
-  std::uint32_t page : 31 = 0;          // of the entry map, with its name; derived from the entries
+  std::uint32_t page : 29 = 0;          // of the entry map, with its name; derived from the entries
+  bus::AppendKind append_kind : 2 = bus::AppendKind::unknown;  // with `appends`, from log level 10 on
   bool unpadded : 1 = false;  // with `appends`, from log level 8 on: a truncation has extended it beyond its chunks
   std::uint64_t size = 0;     // files: as of the last fsync or close; directories: entries; links: of the target
   InodeId parent;             // the directory with its name; {0}: the root, the head of a tree in the trash, or a file
@@ -101,6 +102,8 @@ class InodeTable {
   void compact();
   // The number of inodes that the pages have room for.
   std::uint64_t capacity() const;
+  // The files that have been appended to. It looks at every inode.
+  std::vector<InodeId> appended_files() const;
   // Numbers up to `last` will not be given any more.
   void skip(InodeId last) { last_ = std::max(last_, last.value); }
 

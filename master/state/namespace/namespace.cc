@@ -1,6 +1,7 @@
 #include "master/state/namespace/namespace.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "base/map_lookup.h"
@@ -32,6 +33,7 @@ Usage& Usage::operator+=(const Usage& more) {
   files += more.files;
   directories += more.directories;
   bytes += more.bytes;
+  holes += more.holes;
   return *this;
 }
 
@@ -40,6 +42,7 @@ Usage& Usage::operator-=(const Usage& less) {
   files -= less.files;
   directories -= less.directories;
   bytes -= less.bytes;
+  holes -= less.holes;
   return *this;
 }
 
@@ -198,7 +201,8 @@ Usage Namespace::usage(InodeId directory) const { return find_or(usage_, directo
 Usage Namespace::whole(InodeId id) const {
   id = resolve(id);
   const Inode& found = *inode(id);
-  if (found.type != FileType::directory) return {.files = 1, .bytes = found.bytes() - retention_.begin(id)};
+  if (found.type != FileType::directory)
+    return {.files = 1, .bytes = counted_bytes(id, found.bytes()) - retention_.begin(id), .holes = holes_.of(id)};
   Usage whole = usage(id);
   ++whole.directories;
   return whole;
@@ -207,11 +211,45 @@ Usage Namespace::whole(InodeId id) const {
 void Namespace::resize(InodeId file, std::uint64_t size) {
   Inode* found = change(file);
   CHECK(found != nullptr && found->type == FileType::file, "only files have sizes of their own");
-  const std::uint64_t before = found->size;
-  if (before == size) return;
+  if (found->size == size) return;
+  const std::uint64_t before = whole(file).bytes;
   found->size = size;
-  if (found->parent.value == 0 && nameless_path(file)) return;
-  for (const InodeId name : names_of(file)) grow(inode(name)->parent, {.bytes = size - before});  // may wrap
+  recount(file, before);
+}
+
+void Namespace::recount(InodeId file, std::uint64_t bytes_before) {
+  add_usage(file, {.bytes = whole(file).bytes - bytes_before});  // may wrap
+  set_holes(file, holes_.of(file));
+}
+
+void Namespace::set_holes(InodeId file, std::uint64_t holes) {
+  const Usage before = whole(file);
+  holes = std::min(holes, before.bytes);
+  holes_.set(file, holes);
+  add_usage(file, {.holes = holes - before.holes});  // may wrap
+}
+
+void Namespace::add_usage(InodeId file, const Usage& more) {
+  if (more == Usage() || (inode(file)->parent.value == 0 && nameless_path(file))) return;
+  if (!pending_copy_ || !is_within(file, pending_copy_->head)) {
+    for (const InodeId name : names_of(file)) grow(inode(name)->parent, more);
+    return;
+  }
+  // grow() would count a tree without a name as trash.
+  for (InodeId at = inode(file)->parent; at.value != 0; at = inode(at)->parent) usage_[at.value] += more;
+}
+
+void Namespace::stop_counting_gaps() {
+  if (!std::exchange(counts_gaps_, false)) return;
+  for (const auto& [file, map] : gaps_.all()) recount(file, inode(file)->size - retention_.begin(file));
+}
+
+std::uint64_t Namespace::gaps_before(InodeId file, std::uint64_t address) const {
+  return std::min(address, retention_.expired_gaps(file) + gaps_.of(file).gaps_before(address));
+}
+
+std::uint64_t Namespace::counted_bytes(InodeId file, std::uint64_t address) const {
+  return counts_gaps_ ? address : gaps_.of(file).shown_size(address);
 }
 
 InodeId Namespace::add(const Place& place, Inode inode, WallMs now) {
@@ -287,6 +325,8 @@ void Namespace::erase(InodeId id) {
     notify(&NamespaceObserver::after_erase_directory, id);
   }
   retention_.erase(id);
+  gaps_.erase(id);
+  holes_.set(id, 0);
   if (inode(id)->type == FileType::link) links_.erase(id);
   inodes_.erase(id);
 }

@@ -31,6 +31,8 @@
 #include "master/state/namespace/directory_policies.h"
 #include "master/state/namespace/entry_map.h"
 #include "master/state/namespace/further_names.h"
+#include "master/state/namespace/gaps.h"
+#include "master/state/namespace/hole_table.h"
 #include "master/state/namespace/inode_table.h"
 #include "master/state/namespace/inode_texts.h"
 #include "master/state/namespace/nameless_files.h"
@@ -45,6 +47,9 @@ namespace gfs::master {
 // files are gone.
 struct Usage {
   std::uint64_t files = 0, directories = 0, bytes = 0;
+  std::uint64_t holes = 0;  // the part of `bytes` that is not stored; from log level 10 on
+  // What quotas and size limits count.
+  std::uint64_t stored() const { return bytes - holes; }
   std::uint64_t names() const { return files + directories; }
   Usage& operator+=(const Usage& more);
   Usage& operator-=(const Usage& less);
@@ -152,6 +157,11 @@ class Namespace {
   std::uint64_t files() const { return usage(kRoot).files; }
   std::uint64_t directories() const { return usage(kRoot).directories + 1; }
 
+  // The total size of the gaps before an address of a file, including those of its expired chunks.
+  std::uint64_t gaps_before(InodeId file, std::uint64_t address) const;
+  // How much of the addresses below this one counts as usage, if nothing has expired.
+  std::uint64_t counted_bytes(InodeId file, std::uint64_t address) const;
+
   // The tables are const if the namespace is.
   auto& entries(this auto& self) { return self.entries_; }
   auto& inodes(this auto& self) { return self.inodes_; }
@@ -163,6 +173,8 @@ class Namespace {
   auto& packs(this auto& self) { return self.packs_; }
   auto& policies(this auto& self) { return self.policies_; }
   auto& retention(this auto& self) { return self.retention_; }
+  auto& holes(this auto& self) { return self.holes_; }
+  auto& gaps(this auto& self) { return self.gaps_; }
   auto& snapshots(this auto& self) { return self.snapshots_; }
   auto& pending_copy(this auto& self) { return self.pending_copy_; }
 
@@ -191,6 +203,15 @@ class Namespace {
     return raise_ctime(id);
   }
   void resize(InodeId file, std::uint64_t size);
+  // Updates the usage of a file's directories after a change of whole(file).bytes.
+  void recount(InodeId file, std::uint64_t bytes_before);
+  // At most the file's bytes count as holes.
+  void set_holes(InodeId file, std::uint64_t holes);
+  // From now on gaps do not count as usage (ReplayRules::counts_offsets).
+  void stop_counting_gaps();
+  // As ReplayRules::settles_copies.
+  void settle_copies() { settles_copies_ = true; }
+  bool settles_copies() const { return settles_copies_; }
   InodeId add(const Place& place, Inode inode, WallMs now);
   // Gives a name to an inode that has none; removes the name.
   void attach(const Place& place, InodeId id, WallMs now);
@@ -213,12 +234,15 @@ class Namespace {
   Error nothing_below(InodeId id, std::string_view path) const;
   void insert(const Place& place, InodeId id, WallMs now);
   Inode* raise_ctime(InodeId id);
+  // Adds to the usage of the directories above each name of a file.
+  void add_usage(InodeId file, const Usage& more);
 
   EntryMap entries_;
   InodeTable inodes_;
   Trash trash_;
   DirectoryPolicies policies_;
   Retention retention_;
+  HoleTable holes_;
   Snapshots snapshots_;
   InodeTexts links_, xattrs_;
   UnfinishedFiles unfinished_;
@@ -228,6 +252,9 @@ class Namespace {
   std::int64_t clock_ns_ = 0;
   // Derived from the rest, like each inode's parent.
   FurtherNames further_names_;
+  Gaps gaps_;
+  bool counts_gaps_ = true;
+  bool settles_copies_ = false;
   std::unordered_map<std::uint64_t, Usage> usage_;  // by directory, without empty ones; for look-ups only
 };
 

@@ -20,6 +20,10 @@ void note_quota_refusal(const Namespace& names, const DirectoryPolicies::Refusal
   if (names.policies().on_refusal) names.policies().on_refusal(refusal);
 }
 
+InodeId quota_directory(const Namespace& names, InodeId name) {
+  return names.nameless_path(name) ? names.directory_of(name) : names.inode(name)->parent;
+}
+
 KeepRule inherited_keep_rule(const Namespace& names, InodeId name) {
   for (InodeId at = name; at.value != 0 && at != names.snapshots().directory(); at = names.inode(at)->parent) {
     if (const Retention::Rule* rule = names.retention().rule(at)) return {*rule, at};
@@ -82,30 +86,47 @@ Result<> check_quota(const Namespace& names, InodeId directory, const Usage& mor
       return fail(Code::quota_exceeded, "{} may hold {} files and directories, has {}, and would get {} more",
                   names.name_of(at), policy->quota_files, used.names(), more.names() - less.names());
     }
-    if (exceeds(policy->quota_bytes, used.bytes, more.bytes, less.bytes)) {
-      note_quota_refusal(names, {directory, at, false, more.bytes - less.bytes, growing});
+    if (exceeds(policy->quota_bytes, used.stored(), more.stored(), less.stored())) {
+      note_quota_refusal(names, {directory, at, false, more.stored() - less.stored(), growing});
       return fail(Code::quota_exceeded, "{} may hold {} bytes, has {}, and would get {} more", names.name_of(at),
-                  policy->quota_bytes, used.bytes, more.bytes - less.bytes);
+                  policy->quota_bytes, used.stored(), more.stored() - less.stored());
     }
   }
   return {};
 }
 
 Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before, std::uint64_t after) {
+  return check_storing(names, file, after - std::min(after, before));
+}
+
+Result<> check_storing(const Namespace& names, InodeId file, std::uint64_t more) {
   if (names.policies().empty()) return {};
   for (const InodeId name : names.names_of(file)) {
-    const InodeId directory = names.nameless_path(name) ? names.directory_of(name) : names.inode(name)->parent;
-    if (Result<> room = check_quota(names, directory, {.bytes = after}, {.bytes = before}, {}, {}, name); !room)
+    if (Result<> room = check_quota(names, quota_directory(names, name), {.bytes = more}, {}, {}, {}, name); !room)
       return room;
   }
   return {};
+}
+
+std::optional<std::uint64_t> quota_room(const Namespace& names, InodeId file) {
+  std::optional<std::uint64_t> room;
+  if (names.policies().empty()) return room;
+  for (const InodeId name : names.names_of(file)) {
+    for (InodeId at = quota_directory(names, name); at.value != 0; at = names.inode(at)->parent) {
+      const bus::Policy* policy = names.policies().find(at);
+      if (policy == nullptr || policy->quota_bytes < 0) continue;
+      const auto most = static_cast<std::uint64_t>(policy->quota_bytes);
+      room = std::min(room.value_or(most), most - std::min(most, names.usage(at).stored()));
+    }
+  }
+  return room;
 }
 
 Result<> check_upload_growth(const Namespace& names, InodeId file, WallMs ordinary_end) {
   const std::optional<UnfinishedFile> upload = names.policies().empty() ? std::nullopt : names.unfinished().find(file);
   if (!upload || upload->until <= ordinary_end) return {};
   const Result<InodeId> old = names.find(upload->path);
-  const std::uint64_t replaced = old && names.inode(*old)->is_regular() ? names.whole(*old).bytes : 0;
+  const std::uint64_t replaced = old && names.inode(*old)->is_regular() ? names.whole(*old).stored() : 0;
   for (InodeId at = names.directory_of(file); at.value != 0; at = names.inode(at)->parent) {
     const bus::Policy* policy = names.policies().find(at);
     if (policy == nullptr || policy->quota_bytes < 0) continue;
@@ -113,13 +134,14 @@ Result<> check_upload_growth(const Namespace& names, InodeId file, WallMs ordina
     std::uint64_t open = 0;
     names.unfinished().walk(ordinary_end + 1, {}, [&](const UnfinishedFile& other) {
       // An upload that is older than the directory belongs to a removed one of the same name.
-      if (other.inode > at && is_in(top, other.path)) open += names.inode(other.inode)->size;
+      if (other.inode > at && is_in(top, other.path))
+        open += names.inode(other.inode)->size - names.holes().of(other.inode);
       return true;
     });
-    if (exceeds(policy->quota_bytes, names.usage(at).bytes, open + 1, replaced)) {
+    if (exceeds(policy->quota_bytes, names.usage(at).stored(), open + 1, replaced)) {
       note_quota_refusal(names, {names.directory_of(file), at, false, open + 1 - replaced});
       return fail(Code::quota_exceeded, "the quota of {} is {} bytes; it has {}, and {} more in unfinished uploads",
-                  names.name_of(at), policy->quota_bytes, names.usage(at).bytes, open);
+                  names.name_of(at), policy->quota_bytes, names.usage(at).stored(), open);
     }
   }
   return {};
@@ -149,6 +171,7 @@ Result<> set_retention(Namespace& names, InodeId id, std::optional<Retention::Ru
 void trim_head(Namespace& names, InodeId file, std::uint64_t begin) {
   (void)names.change(file);
   const std::uint64_t before = names.retention().begin(file);
+  names.set_holes(file, 0);  // the caller counts them again
   names.retention().set_begin(file, begin);
   if (names.inode(file)->parent.value == 0 && names.nameless_path(file)) return;
   for (const InodeId name : names.names_of(file))

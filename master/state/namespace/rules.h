@@ -26,7 +26,12 @@ Result<> check_quota(const Namespace& names, InodeId directory, const Usage& mor
 // The same check for each name of a file that grows from `before` to `after` bytes.
 Result<> check_growth(const Namespace& names, InodeId file, std::uint64_t before, std::uint64_t after);
 
-// The same for one more byte of a multipart upload. The open uploads below a quota count against it here, except for the
+// The same for this many more stored bytes.
+Result<> check_storing(const Namespace& names, InodeId file, std::uint64_t more);
+// The bytes that the fullest quota of a file has left; nothing if no quota limits its bytes.
+std::optional<std::uint64_t> quota_room(const Namespace& names, InodeId file);
+
+// The same check for one more byte of a multipart upload. The open uploads below a quota count against it here, except for the
 // size of the file that this one is going to replace. They are the unfinished files that are kept beyond `ordinary_end`.
 Result<> check_upload_growth(const Namespace& names, InodeId file, WallMs ordinary_end);
 

@@ -149,11 +149,15 @@ InodeId copy_inode(Namespace& names, InodeId source, InodeId parent) {
   Inode inode = *names.inode(source);
   inode.parent = parent;
   inode.chunks = 0;
+  // No writer will ever close the copy, so readers must not take it for one that is being rewritten.
+  if (inode.incomplete && names.settles_copies()) inode.revision = 0;
   if (inode.type == FileType::directory) inode.size = 0;
   const InodeId copy = names.inodes().add(inode);
   if (inode.type == FileType::link) names.links().add(copy, names.links().find(source));
   if (const std::uint64_t begin = names.retention().begin(source); begin > 0) names.retention().set_begin(copy, begin);
   names.retention().add_expired_gaps(copy, names.retention().expired_gaps(source));
+  names.gaps().copy(source, copy);
+  names.holes().set(copy, names.holes().of(source));
   if (const std::string xattrs = names.xattrs().find(source); !xattrs.empty()) names.xattrs().add(copy, xattrs);
   return copy;
 }

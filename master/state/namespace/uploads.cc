@@ -35,18 +35,19 @@ Result<InodeId> begin_file(Namespace& names, std::string_view path, Inode inode,
 }
 
 Result<NamedInode> finish_file(Namespace& names, InodeId file, std::string_view path, std::uint64_t size,
-                               Replacement replace, WallMs now) {
+                               Replacement replace, WallMs now, std::uint64_t holes) {
   if (!names.unfinished().find(file))
     return fail(Code::not_found, "{}: the upload was abandoned, or is already complete", path);
   NamedInode finished{file, {}};
   const std::uint64_t most = std::max(size, names.inode(file)->size);
-  Result<Namespace::Place> to =
-      clear_place(names, path, FileType::file, {.files = 1, .bytes = most}, {}, replace, finished.dropped, now);
+  const Usage more{.files = 1, .bytes = most, .holes = holes};
+  Result<Namespace::Place> to = clear_place(names, path, FileType::file, more, {}, replace, finished.dropped, now);
   if (!to) return fail(std::move(to));
   names.unfinished().erase(file);
   Inode* inode = names.change(file);
   inode->size = most;
   inode->incomplete = false;
+  names.holes().set(file, std::min(holes, names.whole(file).bytes));
   names.attach(*to, file, now);
   names.notify(&NamespaceObserver::after_create, *to, file);
   return finished;
@@ -61,12 +62,14 @@ Result<std::vector<InodeId>> drop_unfinished(Namespace& names, InodeId file, Wal
   return dropped;
 }
 
-Result<NamedInode> add_packed(Namespace& names, std::string_view path, Inode file, Replacement replace, WallMs now) {
+Result<NamedInode> add_packed(Namespace& names, std::string_view path, Inode file, Replacement replace, WallMs now,
+                              std::uint64_t holes) {
   NamedInode made;
-  Result<Namespace::Place> to =
-      clear_place(names, path, FileType::file, {.files = 1, .bytes = file.size}, {}, replace, made.dropped, now);
+  const Usage more{.files = 1, .bytes = file.size, .holes = holes};
+  Result<Namespace::Place> to = clear_place(names, path, FileType::file, more, {}, replace, made.dropped, now);
   if (!to) return fail(std::move(to));
   made.inode = names.add(*to, file, now);
+  if (holes > 0) names.set_holes(made.inode, holes);
   names.notify(&NamespaceObserver::after_create, *to, made.inode);
   return made;
 }
@@ -93,6 +96,7 @@ InodeId add_pack(Namespace& names, std::string path, std::size_t files, WallMs n
 void drop_pack(Namespace& names, InodeId pack) {
   names.packs().erase(pack);
   names.retention().erase(pack);  // it may have been appended to before it became a pack
+  names.holes().set(pack, 0);
   names.inodes().erase(pack);
 }
 

@@ -4,7 +4,6 @@
 
 #include "base/mutant.h"
 #include "master/state/expiry/expirable.h"
-#include "master/state/mounts/inode_records.h"
 #include "master/state/namespace/path.h"
 #include "master/state/namespace/xattrs.h"
 
@@ -60,8 +59,10 @@ class ObjectLister {
         return false;
       }
       ++examined_;
-      if (is_own_entry(entry->key) || key.size() > bus::ListObjects::kKeyMax) continue;
-      const bool is_group = ask_.shallow && key.ends_with('/') && key.size() > ask_.prefix.size();
+      if (is_own_entry(entry->key)) continue;
+      const bool is_last_level =
+          (ask_.shallow && key.size() > ask_.prefix.size()) || key.size() > bus::ListObjects::kKeyMax;
+      const bool is_group = key.ends_with('/') && is_last_level;
       if (key >= from_) add(key, entry->inode, is_group);
       if (key.ends_with('/') && !is_group && !walk(entry->inode, key)) return false;
     }
@@ -95,10 +96,16 @@ class ObjectLister {
     const Inode& inode = *state_.names().inode(id);
     std::string description = find_xattr(state_.names(), id, bus::kObjectXattr);
     if (key.ends_with('/') ? !is_group && description.empty() : !inode.is_regular()) return;
-    const std::uint64_t size = inode.appends ? record_of(state_, id).size : inode.is_regular() ? inode.size : 0;
-    if (inode.appends) examined_ += inode.chunks;
+    std::uint64_t size = inode.is_regular() ? inode.size : 0, begin = 0;
+    if (inode.appends) {
+      const bus::FileInfo log = state_.info(id, {});
+      begin = log.begin;
+      size = log.size;
+      examined_ += inode.chunks;
+    }
     bytes_ += key.size() + description.size();
-    page.entries.push_back({key, {id, inode.ctime_ns}, size, inode.mtime, std::move(description), state_.epoch()});
+    page.entries.push_back(
+        {key, {id, inode.ctime_ns}, size, inode.mtime, std::move(description), state_.epoch(), begin});
   }
 
   const MasterState& state_;

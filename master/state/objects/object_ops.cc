@@ -172,7 +172,7 @@ Decision create_sharing(StateUpdate& update, const CommitFileOp& op, const std::
   Inode file = update.new_file(path, op.replicas, true);
   file.size = size;
   const Replacement replace{op.request.replace, update.trash_period(path, keep_for(path, op.keep))};
-  Result<NamedInode> made = add_packed(update.names, path, file, replace, update.shown);
+  Result<NamedInode> made = add_packed(update.names, path, file, replace, update.shown, update.holes_at(source, size));
   if (!made) return refusal(std::move(made).error());
   for (const TreeChunks::Place& place : tree.chunks) {
     update.chunks.share(place.handle, made->inode, place.index == 0 ? part : std::nullopt);
@@ -259,7 +259,10 @@ Decision apply_op(StateUpdate& update, const CommitFileOp& op) {
   }
   Result<std::uint64_t> size = check_content(update.state, op, *path);
   if (!size) return refusal(std::move(size).error());
-  if (Result<> room = check_room_with_parents(update.names, *path, *size); !room)
+  std::uint64_t holes = 0;
+  if (ask.content == unfinished) holes = update.holes_at(ask.inode, *size);
+  if (ask.content == copy) holes = update.holes_at(ask.source_version.inode, *size);
+  if (Result<> room = check_room_with_parents(update.names, *path, *size - holes); !room)
     return refusal(std::move(room).error());
   create_parents(update, *path, true);
   const bus::Attributes inherited = inherited_attributes(update, *path, FileType::file);

@@ -4,10 +4,25 @@
 
 #include "base/mutant.h"
 #include "master/state/event_builder.h"
+#include "master/state/holes/file_holes.h"
 #include "master/state/namespace/rules.h"
 #include "master/state/state_update.h"
 
 namespace gfs::master {
+
+namespace {
+
+// The master learns the size only later, so the chunks beyond it count, and the first byte of the new one.
+Result<> check_room_for_chunk(const StateUpdate& update, const AllocateChunkOp& op) {
+  if (update.rules().counts_holes) {
+    if (!quota_room(update.names, op.inode)) return {};
+    return check_storing(update.names, op.inode, unsynced_bytes(update.state, op.inode) + 1);
+  }
+  const std::uint64_t size = update.names.inode(op.inode)->size;
+  return check_growth(update.names, op.inode, size, std::max(size, op.index * update.state.chunk_size()) + 1);
+}
+
+}  // namespace
 
 Decision apply_op(StateUpdate& update, const AllocateChunkOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
@@ -21,9 +36,7 @@ Decision apply_op(StateUpdate& update, const AllocateChunkOp& op) {
   if (op.unordered ? op.handle.value == 0 || update.chunks.has(op.handle) : op.handle <= update.tables.last_handle)
     return refusal(Code::conflict, fmt::format("handle {} was given before", op.handle));
   Inode* inode = update.names.change(op.inode);
-  // The file will get at least this long, though the master learns the size only later.
-  const std::uint64_t size = std::max(inode->size, op.index * update.state.chunk_size() + 1);
-  Result<> room = check_growth(update.names, op.inode, inode->size, std::max(size, inode->size + 1));
+  Result<> room = check_room_for_chunk(update, op);
   if (room && update.rules().limits_uploads)
     room = check_upload_growth(update.names, op.inode, update.now + MasterState::kUnfinishedKept);
   if (!room) return refusal(std::move(room).error());
@@ -39,7 +52,7 @@ Decision apply_op(StateUpdate& update, const AllocateChunkOp& op) {
   update.tables.last_handle = std::max(update.tables.last_handle, op.handle);
   Configuration first{.version = {1}, .members = op.members, .primary = op.primary, .ack = inode->ack};
   first.lone = first.lone_when_active();
-  update.chunks.add(op.handle, Chunk{op.inode, op.index, inode->replicas, std::move(first)});
+  update.add_chunk(op.handle, Chunk{op.inode, op.index, inode->replicas, std::move(first)});
   inode->chunks = std::max(inode->chunks, op.index + 1);
   if (op.active) (void)apply_op(update, ActivateOp{op.handle, {1}});
   return decision;
@@ -89,9 +102,11 @@ void report(EventBuilder& events, const ReconfigureOp& op, const Decision&) {
 
 Decision apply_op(StateUpdate& update, const ActivateOp& op) {
   // A pending copy leaves out the chunks that were unwritten when it began.
-  const std::optional<Chunk> chunk = update.names.pending_copy() ? update.chunks.find(op.handle) : std::nullopt;
-  if (chunk && chunk->configuration.unwritten) update.before_change(chunk->inode);
+  const std::optional<Chunk> chunk = update.chunks.find(op.handle);
+  const bool was_unwritten = chunk && chunk->configuration.unwritten;
+  if (was_unwritten && update.names.pending_copy()) update.before_change(chunk->inode);
   update.chunks.activated(op.handle, op.version);
+  if (was_unwritten && chunk->sealed) update.scan_gaps(chunk->inode, chunk->index, chunk->index + 1);
   return {};
 }
 
@@ -118,14 +133,22 @@ Decision apply_op(StateUpdate& update, const SealChunkOp& op) {
   if (chunk->sealed) return {};
   const std::uint64_t length = std::min(op.length, update.state.chunk_size());
   update.chunks.seal(op.handle, length);
+  update.scan_gaps(chunk->inode, chunk->index, chunk->index + 1);
+  if (chunk->inode.value == 0 || chunk->shared()) {
+    update.chunks.walk_borrowed([&](InodeId file, std::uint32_t index, ChunkHandle handle) {
+      if (handle == op.handle) update.scan_gaps(file, index, index + 1);
+      return true;
+    });
+  }
   if (chunk->inode.value == 0) return {};
   Inode* inode = update.names.change(chunk->inode);
+  if (chunk->stored) update.recount_holes(chunk->inode);
   inode->touch(update.shown);
   if (chunk->index * update.state.chunk_size() + length > inode->size) {
     update.note_written(chunk->inode);
     update.note_content(chunk->inode, StateUpdate::Content::grown);
   }
-  update.names.resize(chunk->inode, std::max(inode->size, chunk->index * update.state.chunk_size() + length));
+  update.resize(chunk->inode, std::max(inode->size, chunk->index * update.state.chunk_size() + length));
   return {};
 }
 

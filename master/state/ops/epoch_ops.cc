@@ -69,6 +69,8 @@ void report(EventBuilder& events, const BeginEpochOp&, const Decision&) { events
 Decision apply_op(StateUpdate& update, const RestoreChunkOp& op) {
   Result<> done = update.chunks.restore(op.handle, op.from, op.version, {op.held, op.members, op.primary});
   if (!done) return refusal(std::move(done).error());
+  if (const Chunk chunk = *update.chunks.find(op.handle); chunk.sealed)
+    update.scan_gaps(chunk.inode, chunk.index, chunk.index + 1);  // it may have been unwritten
   if (!op.members.empty() || !update.state.epoch_confirmed())
     update.tables.restored.note_chosen(op.handle, op.members.empty() ? op.from : op.held);
   Decision decision;
@@ -95,6 +97,9 @@ Decision apply_op(StateUpdate& update, const AdoptChunkOp& op) {
   if (inode.ack == bus::AckMode::primary) found.lone = op.members;
   update.drop_replaced_chunk(op.inode, op.index);
   update.chunks.add(op.handle, {op.inode, op.index, inode.replicas, std::move(found), old->sealed, old->sealed_length});
+  update.chunks.set_stored(op.handle, old->stored);
+  update.note_unmeasured({op.inode, op.index, op.index + 1});
+  update.scan_gaps(op.inode, op.index, op.index + 1);
   update.tables.last_handle = std::max(update.tables.last_handle, op.handle);
   return {};
 }

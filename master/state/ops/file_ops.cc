@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <map>
 
+#include "base/mutant.h"
 #include "bus/files/restored_order.h"
 #include "master/state/epoch.h"
 #include "master/state/event_builder.h"
 #include "master/state/expiry/write_order.h"
+#include "master/state/holes/file_holes.h"
 #include "master/state/namespace/rules.h"
 #include "master/state/namespace/uploads.h"
 #include "master/state/state_update.h"
@@ -92,9 +94,9 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   if (!there) return refusal(std::move(there).error());
   const std::uint64_t begin = update.names.retention().begin(*file);
   if (op.size > 0 && op.size < begin)
-    return refusal(
-        Code::not_kept,
-        fmt::format("{} begins at byte {}: it can be truncated only to that offset or later, or to 0", name, begin));
+    return refusal(Code::not_kept,
+                   fmt::format("{} begins at byte {}: it can be truncated only to that offset or later, or to 0", name,
+                               update.state.shown_begin(*file)));
   if (*file != op.inode)
     return refusal(Code::conflict, fmt::format("{} was replaced by another file meanwhile", op.path));
   update.before_change(op.inode);
@@ -117,9 +119,13 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   }
   Inode* inode = update.names.change(op.inode);
   const std::uint64_t length = op.partly ? std::min(inode->size, op.size) : op.size;
-  Result<> room = check_growth(update.names, op.inode, inode->size, length);
-  if (!room) return refusal(std::move(room).error());
+  if (!update.rules().counts_holes) {
+    if (Result<> room = check_growth(update.names, op.inode, inode->size, length); !room)
+      return refusal(std::move(room).error());
+  }
+  update.prepare_extension(op.inode, length);
   update.chunks.cut(cut, rest);
+  update.scan_gaps(op.inode, whole, first);
   // Readers may have seen bytes beyond the logged size, above all in a log.
   const bool may_lose_bytes = update.drop_chunks(op.inode, first) > 0 || (inode->appends && last && !last->sealed);
   const bool loses_content = may_lose_bytes && update.rules().revises_unsynced_bytes;
@@ -135,7 +141,8 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   update.names.retention().cut(op.inode, inode->chunks);
   const std::uint64_t before = inode->size;
   if (inode->appends && length > before && !is_repeated && update.rules().marks_unpadded_cuts) inode->unpadded = true;
-  update.names.resize(op.inode, length);
+  update.resize(op.inode, length);
+  if (last && last->stored) update.note_unmeasured({op.inode, whole, first});
   if (length < before || loses_content) {
     update.note_content(op.inode, StateUpdate::Content::rewritten);
   } else if (length > before) {
@@ -155,7 +162,7 @@ void report(EventBuilder& events, const TruncateOp& op, const Decision& decision
   bus::Event& event = events.add("file.truncated");
   event.path = op.by_inode() ? events.state().names().path_of(op.inode) : op.path;
   event.inode = op.inode;
-  event.size = decision.info.size;
+  event.size = decision.info.end_address();
 }
 
 Decision apply_op(StateUpdate& update, const NoteCutOp& op) {
@@ -171,14 +178,41 @@ Decision apply_op(StateUpdate& update, const NoteCutOp& op) {
   return added ? Decision{} : refusal(std::move(added).error());
 }
 
+Result<> check_append_kind(const MasterState& state, InodeId file, bus::AppendKind held, bus::AppendKind wanted) {
+  using enum bus::AppendKind;
+  if (wanted > raw) return fail(Code::invalid_argument, "{} is no kind of append", static_cast<int>(wanted));
+  if (held == unknown || wanted == unknown || held == wanted || MUTANT("file_takes_both_kinds")) return {};
+  if (held == records) {
+    return fail(Code::invalid_argument,
+                "{} holds records, and its readers would skip raw bytes; append a record, or use another file",
+                state.names().name_of(file));
+  }
+  return fail(Code::invalid_argument,
+              "{} holds raw appends, which a record's frame would garble; append raw bytes, or use another file",
+              state.names().name_of(file));
+}
+
 Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
   Result<> there = update.state.check_changeable_file(op.inode);
   if (!there) return refusal(std::move(there).error());
+  bus::AppendKind kind = update.names.inode(op.inode)->append_kind;
+  if (op.kind != bus::AppendKind::unknown && update.rules().has_append_kinds) {
+    Result<> fits = check_append_kind(update.state, op.inode, kind, op.kind);
+    if (!fits) return refusal(std::move(fits).error());
+    if (update.names.inode(op.inode)->appends) {
+      update.names.inodes().change(op.inode)->append_kind = op.kind;  // users see no change, so the ctime stays
+      return {};
+    }
+    kind = op.kind;
+  }
   if (op.first == 0 && update.names.inode(op.inode)->unpadded) {
     update.names.inodes().change(op.inode)->unpadded = false;  // users see no change, so the ctime stays
     return {};
   }
-  update.names.change(op.inode)->appends = true;
+  Inode* const inode = update.names.change(op.inode);
+  inode->appends = true;
+  inode->append_kind = kind;
+  update.scan_gaps(op.inode);
   update.drop_description(op.inode);
   const bool empty = update.chunks.end(op.inode) == 0 &&
                      update.names.inode(op.inode)->size == update.names.retention().begin(op.inode);
@@ -186,6 +220,8 @@ Decision apply_op(StateUpdate& update, const MarkAppendOp& op) {
   if (empty && op.first < kChunksMax && begin > update.names.retention().begin(op.inode)) {
     update.names.resize(op.inode, begin);
     trim_head(update.names, op.inode, begin);
+    const std::uint64_t known = update.names.retention().expired_gaps(op.inode);
+    if (op.gaps > known && op.gaps <= begin) update.names.retention().add_expired_gaps(op.inode, op.gaps - known);
   }
   return {};
 }
@@ -213,9 +249,12 @@ Decision apply_op(StateUpdate& update, const FinishFileOp& op) {
   Result<> sense = check_attributes(op.attributes);
   if (!sense) return refusal(std::move(sense).error());
   const std::uint64_t size = std::min(op.size, update.state.size_max());
+  const Inode* begun = update.names.inode(op.inode);
+  const std::uint64_t holes = update.holes_at(op.inode, std::max(size, begun != nullptr ? begun->size : 0));
   Result<NamedInode> finished = finish_file(update.names, op.inode, op.path, size,
-                                            {op.replace, update.trash_period(op.path, op.keep)}, update.shown);
+                                            {op.replace, update.trash_period(op.path, op.keep)}, update.shown, holes);
   if (finished) {
+    if (size >= kHoleMin) update.note_unmeasured({op.inode});
     update.names.change(op.inode)->touch(update.shown);
     update.events.completed_as(op.path, op.inode);
   }

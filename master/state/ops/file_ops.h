@@ -90,17 +90,23 @@ struct MarkAppendOp {
   static constexpr OpTraits traits{"mark_append"};
   InodeId inode;
   std::uint32_t first = 0;  // an empty file without chunks begins at this chunk, as if the earlier ones had expired
+  // From log level 10 on: fixes the kind of the file's appends. `first` is 0 then.
+  bus::AppendKind kind = bus::AppendKind::unknown;
+  std::uint64_t gaps = 0;  // with `first`, from log level 10 on: the earlier chunks had gaps of this size
 
   template <typename Packer>
   void msgpack_pack(Packer& packer) const {
+    if (kind != bus::AppendKind::unknown) return bus::named_fields<Packer>("inode", inode, "kind", kind).pack(packer);
     if (first == 0) return bus::named_fields<Packer>("inode", inode).pack(packer);
-    bus::named_fields<Packer>("inode", inode, "first", first).pack(packer);
+    bus::named_fields<Packer>("inode", inode, "first", first, "gaps", gaps).pack(packer, gaps == 0 ? 1 : 0);
   }
   template <typename Later = bus::Unpacker>
   bool unpack_fields(Later& in) {
-    return bus::named_fields<Later>("inode", inode, "first", first).unpack(in);
+    return bus::named_fields<Later>("inode", inode, "first", first, "kind", kind, "gaps", gaps).unpack(in);
   }
 };
+// invalid_argument if a file that holds appends of one kind is to get the other kind.
+Result<> check_append_kind(const MasterState& state, InodeId file, bus::AppendKind held, bus::AppendKind wanted);
 Decision apply_op(StateUpdate& update, const MarkAppendOp& op);
 void remember(EventBuilder& events, const MarkAppendOp& op);
 void report(EventBuilder& events, const MarkAppendOp& op, const Decision& decision);

@@ -53,8 +53,10 @@ Decision apply_op(StateUpdate& update, const TrimHeadOp& op) {
       return refusal(Code::conflict, fmt::format("{} cannot expire {} chunks: they and their successor must be sealed",
                                                  update.names.name_of(op.inode), op.first));
     }
+    const bool is_sparse = update.names.holes().of(op.inode) > 0;
     (void)update.drop_chunks(op.inode, begin, op.first);
     trim_head(update.names, op.inode, op.first * update.state.chunk_size());
+    if (is_sparse) update.recount_holes(op.inode);
     if (update.rules().counts_expired_gaps) update.names.retention().add_expired_gaps(op.inode, gaps);
   }
   if (op.sealed > 0) {

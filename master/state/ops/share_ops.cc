@@ -1,6 +1,7 @@
 #include "master/state/ops/share_ops.h"
 
 #include "base/mutant.h"
+#include "master/state/holes/file_holes.h"
 #include "master/state/namespace/rules.h"
 #include "master/state/state_update.h"
 #include "master/state/tree_chunks.h"
@@ -42,6 +43,10 @@ Result<> check_sharing(const MasterState& state, const ShareChunksOp& op) {
   if (Result<> there = state.check_changeable_file(op.inode); !there) return there;
   if (const std::string_view obstacle = obstacle_to(state, op); !obstacle.empty())
     return fail(Code::conflict, "file {} cannot share the chunks of file {}: {}", op.inode, op.source, obstacle);
+  if (state.rules().counts_holes) {
+    const auto first = static_cast<std::uint32_t>(op.offset / state.chunk_size());
+    return check_storing(state.names(), op.inode, op.size - count_holes(state, op.source, op.offset + op.size, first));
+  }
   const std::uint64_t size = state.names().inode(op.inode)->size;
   return check_growth(state.names(), op.inode, size, std::max(size, op.offset + op.size));
 }
@@ -65,6 +70,7 @@ Decision apply_op(StateUpdate& update, const ShareChunksOp& op) {
   }
   update.names.change(op.inode)->touch(update.shown);
   update.resize_written(op.inode, std::max(before.size, op.offset + op.size), op.offset < before.size);
+  if (op.offset < before.size) update.recount_holes(op.inode);
   update.begin_writing(op.inode);
   return decision;
 }

@@ -95,11 +95,14 @@ Decision apply_op(StateUpdate& update, const ReplaceChunkOp& op) {
   Chunk own{op.inode, op.index, inode.replicas, configuration_of_copy(op, inode.ack)};
   own.sealed = shared->sealed;
   own.sealed_length = shared->sealed_length;
+  if (!packed) own.stored = shared->stored;
+  if (packed && update.names.holes().of(op.inode) > 0) own.stored = update.chunks.part(op.inode)->size;
   if (const std::optional<Pack> pack = packed ? update.names.packs().find(shared->inode) : std::nullopt) {
     update.tables.pack_holds.note_move(pack->inode, pack->begun, update.now);
   }
   (void)update.drop_chunks(op.inode, op.index, op.index + 1);
   update.chunks.add(op.handle, own);
+  update.scan_gaps(op.inode, op.index, op.index + 1);
   Decision decision;
   decision.handle = op.handle;
   return decision;

@@ -142,6 +142,7 @@ Decision apply_op(StateUpdate& update, const MovePackedOp& op) {
     if (update.chunks.at(sharer, 0) != op.first.shared || update.chunks.part(sharer) != part) continue;
     (void)update.drop_chunks(sharer, 0, end);
     update.chunks.share(op.first.handle, sharer);
+    update.scan_gaps(sharer, 0, 1);
     goal = std::max<std::uint32_t>(goal, update.names.inode(sharer)->replicas);
   }
   update.chunks.set_goal(op.first.handle, goal);

@@ -186,7 +186,7 @@ def compare(options: argparse.Namespace) -> int:
     measure.run(["ip", "link", "set", "lo", "up"])
     launch.use_home(options.inside)
     programs = options.programs.resolve()
-    os.environ["GFS_LIBRARY"] = str(programs.parent / "lib/libgfs.so.0")
+    os.environ["GFS_LIBRARY"] = str(programs.parent / "lib/libgfs.so.1")
     with Daemons(options.inside) as daemons:
         ours = measure_system(Gfs(GfsCluster(daemons, programs, keys=True)), options)
     with Daemons(options.inside) as daemons:

@@ -18,7 +18,7 @@ import mounts  # noqa: E402
 from gateways import Gateway, add_access_key  # noqa: E402
 from harness import BIN, SLOW, SOURCE, ClusterTest, main, wait_for  # noqa: E402
 
-os.environ["GFS_LIBRARY"] = f"{BIN}/../lib/libgfs.so.0"
+os.environ["GFS_LIBRARY"] = f"{BIN}/../lib/libgfs.so.1"
 sys.path.append(f"{SOURCE}/client_cli/python")
 import gfs  # noqa: E402
 

@@ -10,7 +10,7 @@ sys.path.append(str(Path(__file__).parents[1]))
 from harness import BIN, SOURCE, ClusterTest, main, wait_for  # noqa: E402
 
 sys.path[:0] = [f"{SOURCE}/examples/python", f"{SOURCE}/client_cli/python"]
-os.environ["GFS_LIBRARY"] = f"{BIN}/../lib/libgfs.so.0"
+os.environ["GFS_LIBRARY"] = f"{BIN}/../lib/libgfs.so.1"
 import gfs  # noqa: E402
 from gfs_client import Client, GfsError  # noqa: E402
 from gfs_client.wire import Link  # noqa: E402

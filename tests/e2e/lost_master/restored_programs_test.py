@@ -19,7 +19,7 @@ sys.path.append(str(Path(__file__).parents[1]))
 import mounts  # noqa: E402
 from harness import BIN, SOURCE, Cluster, ClusterTest, main, wait_for  # noqa: E402
 
-os.environ.setdefault("GFS_LIBRARY", str(Path(BIN).resolve().parent / "lib/libgfs.so.0"))
+os.environ.setdefault("GFS_LIBRARY", str(Path(BIN).resolve().parent / "lib/libgfs.so.1"))
 sys.path.append(f"{SOURCE}/client_cli/python")
 import gfs  # noqa: E402
 
@@ -284,7 +284,8 @@ class RestoredPrograms(RestoreTest):
             before = [work(client, source, "/quiet", "/busy") for source in sources]
             self.assertEqual({type(offset) for pair in before for offset in pair}, {int})
             with ThreadPoolExecutor(32) as pool:
-                list(pool.map(lambda _: client.append("/busy", b"x", writer=uuid.uuid4().hex, sequence=1), range(4200)))
+                list(pool.map(lambda name: client.append("/busy", b"x", writer=name, sequence=1, since=time.time()),
+                              (uuid.uuid4().hex for _ in range(4200))))
         self.restore()
         self.cluster.master.wait_logged("restore_settled")
         self.back_up()
@@ -325,9 +326,9 @@ class RestoredPrograms(RestoreTest):
                 database.close()
         self.restore()
         wait_for("the report", lambda: b"the database /closed was restored without its journal" in self.health())
-        self.cluster.cli("--timeout", "60", "cat", "/closed")
+        self.cluster.cli("--timeout", "60", "cat", "--incomplete", "/closed")
         self.assertIn("journal_set_aside", self.cluster.master.log())
-        self.cluster.cli("get", "-r", "/", f"{self.work}/copy")
+        self.cluster.cli("get", "-r", "--incomplete", "/", f"{self.work}/copy")
         for name, rows in ("closed", 2020), ("checkpointed", 2020), ("live", 20):
             with contextlib.closing(sqlite3.connect(f"{self.work}/copy/{name}")) as database:
                 self.assertEqual(database.execute("pragma integrity_check").fetchall(), [("ok",)], name)

@@ -67,13 +67,14 @@ class Links(ClusterTest):
         self.assertIn(b"set it again", self.cli("snapshot restore -f before /real").stderr)
 
     def test_a_replay_after_a_rollback_is_not_taken_for_a_retry(self):
-        append = f"rappend /real/log --client {uuid.uuid4()}"
+        append = f"rappend /real/records --client {uuid.uuid4()}"
+        self.cli("rappend /real/records", stdin=b"one\n")
         self.cli("snapshot create /real before")
         self.cli(append, stdin=b"two\n")
         self.cli("snapshot restore -f before /real")
         for _ in "shorter", "grown again":
             self.assertIn(b"a truncation has removed it", self.cli(append, stdin=b"two\n", check=False).stderr)
-            self.cli("rappend /real/log", stdin=b"a longer record\n")
+            self.cli("rappend /real/records", stdin=b"a longer record\n")
 
     def test_a_changed_result_of_a_file_job_is_a_duplicate_only_while_the_first_is_stored(self):
         append = f"rappend /results --client {str(uuid.uuid4())[:-10]}f11e10b501"

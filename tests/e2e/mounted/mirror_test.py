@@ -245,10 +245,9 @@ class Files(MountedMirror):
             for name in ("log", "sparse"):
                 subprocess.run(["cmp", self.data / name, top / name], check=True)
 
-        # 0.4.0 stored every byte at its offset in the cluster.
-        stored, = self.cluster.json("stat", "/data/log")
+        # 0.4.0 stored every byte at its address in the cluster.
         whole = content(self.data / "log")
-        gap = stored["size"] - len(whole)
+        gap = CHUNK - self.cluster.json("chunk", "ls", "/data/log")[0]["length"]
         self.assertGreater(gap, 0)
         (self.disk / "log").write_bytes(whole[:CHUNK - gap] + bytes(gap) + whole[CHUNK - gap:])
         os.utime(self.disk / "log", ns=(0, (self.data / "log").stat().st_mtime_ns))

@@ -29,6 +29,13 @@ while pages[:] == b"new":  # until the kernel has dropped the page
     with contextlib.suppress(OSError), open(sys.argv[1]) as other:
         other.read()
 """
+APPEND_LINES = """
+import os, sys, time
+log = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+print(flush=True)
+while os.write(log, b"x" * 999 + b"\\n"):
+    time.sleep(0.005)
+"""
 SYNC_MAPPED_PAGES = """
 import mmap, os, sys
 pages = mmap.mmap(os.open(sys.argv[1], os.O_RDWR), 8 << 20, offset=32 << 20)
@@ -82,13 +89,15 @@ class TwoMounts(ClusterTest):
 
     def test_a_wal_database_keeps_its_commits_if_a_write_to_its_index_fails(self):
         self.cluster.cli("mkdir", "/d")
-        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")  # the mount now writes synchronously
         with closing(sqlite3.connect(f"{self.tops[0]}/d/db", isolation_level=None)) as database:
             database.executescript("pragma journal_mode = wal; create table t(n); insert into t values(1)")
             index = os.open(f"{self.tops[0]}/d/db-shm", os.O_RDWR)
             os.fsync(index)
             database.execute("insert into t values(2)")
+            self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1")
             self.assertRaises(OSError, os.pwrite, index, b"x", 100 << 20)
+            self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
             time.sleep(0.5)  # the kernel drops its pages
         with suppress(OSError):
             os.close(index)  # this would have released SQLite's locks
@@ -97,7 +106,7 @@ class TwoMounts(ClusterTest):
 
     def test_a_mapping_does_not_go_back_to_older_bytes_after_a_failed_write(self):
         self.cluster.cli("mkdir", "/d")
-        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "3")
         path = Path(self.tops[0], "d/file")
         path.write_bytes(b"old")
         program = subprocess.run([sys.executable, "-c", FAIL_MAPPED_WRITE, path], timeout=60)
@@ -106,7 +115,7 @@ class TwoMounts(ClusterTest):
 
     def test_refused_mapped_pages_do_not_stay_in_the_cache(self):
         self.cluster.cli("mkdir", "/d")
-        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "1MiB")
+        self.cluster.cli("setpolicy", "/d", "--quota-bytes", "3")
         path = Path(self.tops[0], "d/file")
         path.write_bytes(b"old")
         file = os.open(path, os.O_RDWR)
@@ -194,6 +203,19 @@ class TwoMounts(ClusterTest):
                 file.write(b"end")
                 self.assertEqual(os.pread(file.fileno(), 1000, 0), bytes(100) + b"end")
 
+    def test_a_shared_log_can_be_read_up_to_its_size(self):
+        for top in self.tops:
+            appender = subprocess.Popen([sys.executable, "-c", APPEND_LINES, f"{top}/shared"], stdout=subprocess.PIPE)
+            self.addCleanup(appender.communicate)
+            self.addCleanup(appender.kill)
+            appender.stdout.readline()
+        end = time.monotonic() + 3
+        while time.monotonic() < end:
+            with open(f"{self.tops[0]}/shared", "rb", 0) as log:
+                size = os.fstat(log.fileno()).st_size
+                start = max(0, size - 20_000)
+                self.assertEqual(len(os.pread(log.fileno(), size - start, start)), size - start)
+
     def test_a_lock_file_protects_a_reader(self):
         (writer, _), locks = self.open_on_both("data"), self.open_on_both("lock")
         with open(f"{self.tops[0]}/log", "ab", 0) as log, open(f"{self.tops[1]}/log") as reader:
@@ -213,7 +235,7 @@ class TwoMounts(ClusterTest):
                 page[:] = b"a" * mmap.PAGESIZE
                 time.sleep(0.005)
                 page.flush()
-        self.assertEqual(self.cluster.cli("cat", "/mapped").stdout.count(b"b"), 0)
+        self.assertEqual(self.cluster.cli("cat", "--incomplete", "/mapped").stdout.count(b"b"), 0)
 
     def test_a_rotated_log_is_not_being_rewritten(self):
         with open(f"{self.tops[0]}/log", "ab", 0) as log:
@@ -225,7 +247,9 @@ class TwoMounts(ClusterTest):
             log.truncate(0)  # the writer itself may be rewriting it
             log.write(b"half")
             os.fsync(log.fileno())
-            self.assertIn(b"being written", self.cluster.cli("get", "/log", f"{self.work}/half").stderr)
+            self.assertIn(b"being rewritten", self.cluster.cli("get", "/log", f"{self.work}/half", check=False).stderr)
+            self.assertFalse(os.path.exists(f"{self.work}/half"))
+            self.assertEqual(self.cluster.cli("tail", "/log").stdout, b"half")
 
 
 if __name__ == "__main__":

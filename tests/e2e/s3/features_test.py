@@ -39,11 +39,18 @@ class Mounted(BucketCase):
         self.s3.delete_object(**self.at("private/file"))
         self.cluster.cli("stat", f"/s3/{self.bucket}/private")
 
-    def test_a_name_that_is_not_utf8_does_not_disturb_the_order_of_a_listing(self):
-        (self.seen("") / os.fsdecode(b"caf\x81")).write_bytes(b"1")
+    def test_a_listing_fails_instead_of_omitting_a_file(self):
         self.put("caf\xe9", b"1")
-        for listing in self.s3.list_objects, self.s3.list_objects_v2:
-            self.assertEqual([one["Key"] for one in listing(Bucket=self.bucket)["Contents"]], ["caf\xe9"])
+        for name in os.fsdecode(b"old/caf\x81"), "old/" + "/".join(5 * [250 * "x"]):
+            file = self.seen("") / name
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_bytes(b"1")
+            for listing in self.s3.list_objects, self.s3.list_objects_v2:
+                with self.refused(409, "KeyConflict"):
+                    listing(Bucket=self.bucket)
+                found = listing(Bucket=self.bucket, Delimiter="/")
+                self.assertEqual([one["Key"] for one in found["Contents"]], ["caf\xe9"])
+            file.unlink()
 
     def test_a_change_of_the_content_drops_the_etag(self):
         for size in (100, MIB):
@@ -138,7 +145,7 @@ class Features(BucketCase):
             old = self.put(key := str(size), b"x" * size)
             print(f"{self.top}/{key} 7", file=writer.stdin, flush=True)
             self.assertEqual(writer.stdout.readline(), "7\n")
-            self.cli("cp", f"{self.top}/{key}", f"{self.top}/{key}-cp")
+            self.cli("cp", "--incomplete", f"{self.top}/{key}", f"{self.top}/{key}-cp")
             self.cli("snapshot", "create", f"{self.top}/{key}", f"{self.top}/{key}-clone")
             source = {"x-amz-copy-source": f"{self.bucket}/{key}"}
             self.assertEqual(self.request("PUT", f"{key}-copy", headers=source).status, 503)

@@ -46,31 +46,38 @@ class Written(BucketCase):
             file.write(b"ne")
             os.fsync(file)
             self.assertEqual(self.request("GET", "a").status, 503)
-            for verb, to in (("get", str(self.work)), ("get", "-"), ("cp", self.top + "/b")):
-                self.assertIn(b"mix versions", self.cluster.cli(verb, self.top + "/a", to).stderr)
+            commands = [("get", self.top + "/a", str(self.work)), ("cat", self.top + "/a"),
+                        ("cp", self.top + "/a", self.top + "/b")]
+            for refused in [self.cluster.cli_start(*command) for command in commands]:
+                with refused:
+                    self.assertIn(b"being rewritten", refused.communicate()[1])
+                self.assertEqual(refused.returncode, 4)
+            for command in commands:
+                self.assertIn(b"mix versions", self.cluster.cli(*command, "--incomplete").stderr)
             file.write(b"w")
         self.assertEqual(self.request("GET", "a").body, b"new")
         self.assertEqual(self.cluster.cli("get", self.top + "/a", "-").stderr, b"")
 
-    def test_get_fails_if_the_file_is_overwritten_meanwhile(self):
+    def test_a_read_fails_if_the_file_is_overwritten_meanwhile(self):
         self.file.write_bytes(bytes(16 * MIB))
-        with self.file.open("r+b", buffering=0) as file:
-            for _ in range(2):  # the second time, the writer has a claim already
-                with self.cluster.cli_start("get", self.top + "/a", "-", stdout=subprocess.PIPE) as get:
-                    get.stdout.peek()
+        for command in ("get", self.top + "/a", "-"), ("cat", self.top + "/a"):
+            with self.cluster.cli_start(*command, stdout=subprocess.PIPE) as reader:
+                reader.stdout.peek()
+                with self.file.open("r+b") as file:
                     file.write(b"new")
-                    os.fsync(file)
-                    self.assertIn(b"changed while", get.communicate()[1])
-                self.assertEqual(get.returncode, 4)
+                self.assertIn(b"changed while", reader.communicate()[1])
+            self.assertEqual(reader.returncode, 4)
 
-    def test_a_copy_of_a_file_that_keeps_being_overwritten_is_partly_done(self):
+    def test_a_file_that_keeps_being_overwritten_is_not_copied(self):
         self.file.write_bytes(bytes(16 * MIB))
-        for verb, to in ("get", f"{self.work}/a"), ("cp", self.top + "/b"):
+        copies = {"get": f"{self.work}/copy", "cp": self.top + "/b"}
+        for verb, to in copies.items():
             with self.cluster.cli_start(verb, self.top + "/a", to) as copy:
                 while copy.poll() is None:
                     with self.file.open("r+b") as file:
                         file.write(b"new")
-            self.assertEqual(copy.returncode, 7)
+            self.assertEqual(copy.returncode, 4)
+        self.assertFalse(os.path.exists(copies["get"]) or self.file.with_name("b").exists())
 
     def test_a_recording_is_served_as_incomplete(self):
         with self.file.open("wb", buffering=0) as file:
@@ -78,6 +85,9 @@ class Written(BucketCase):
                 file.write(b"x")
                 os.fsync(file)
             reply = self.request("GET", "a")
+            get = ("get", "-f", self.top + "/a", f"{self.work}/recording")
+            self.assertIn(b"may be incomplete", self.cluster.cli(*get).stderr)
+            self.assertEqual(self.cluster.cli(*get, check=False).returncode, 4, "it replaces no file")
             self.assertEqual(self.request("PUT", "b", headers={"x-amz-copy-source": self.bucket + "/a"}).status, 503)
         self.assertEqual((reply.body, reply.headers["x-gfs-incomplete"]), (b"x" * 8, "true"))
 

@@ -21,11 +21,20 @@ await Promise.all(["two ", "three ", "four"].map((word) => promisify(log.write).
 assert.equal(await text("/k/log"), "one two three four");
 assert.equal(log.bytesWritten, 18);
 
+// Appends go to the end beside other writers, and a file takes one kind.
+const other = await gfs.open("/k/log", "a");
+await promisify(log.write).call(log, " five");
+await other.write(" six");
+assert.equal(`${await other.read()}`, "one two three four five six");
+await other.close();
+await assert.rejects(gfs.append("/k/log", "a record"), { code: "invalid_argument" });
+
 // An open file is an inode, and its calls keep their order.
 const file = await gfs.open("/k/file", "a");
 await gfs.rename("/k/file", "/k/moved", { replace: false });
 await gfs.put("/k/file", "another");
-await Promise.all([file.write("0123456789"), file.truncate(4), file.write("x"), file.write("y", 6)]);
+await Promise.all([file.write("0123456789"), file.truncate(4), file.write("x"), file.truncate(6), file.write("y")]);
+await assert.rejects(file.write("z", 0), TypeError);
 assert.deepEqual([(await file.stat()).size, await text("/k/moved"), await text("/k/file")], [7, "0123x\0y", "another"]);
 await file.close();
 await assert.rejects(gfs.rename("/k/file", "/k/moved", { replace: false }), { code: "already_exists" });
@@ -67,7 +76,8 @@ await assert.rejects(unreachable.upload("up", "/up", { signal: AbortSignal.timeo
 // A consumer starts before the producer, and a record that keeps failing becomes a dead letter.
 const jobs = gfs.consume("/k/queue", "g", { waitForFile: true, deadLetter: "/k/dead", maxTries: 3, delayMs: 10 });
 await jobs.ready();
-const id = { writer: "producer", sequence: 7 };
+const id = { writer: "producer", sequence: 7, since: Date.now() };
+await assert.rejects(gfs.append("/k/queue", "bad", { ...id, since: undefined }), /pass `since`/);
 const offset = await gfs.append("/k/queue", "bad", id);
 assert.equal(offset, await gfs.append("/k/queue", "bad", { ...id, since: new Date(1) }));
 await gfs.syncAppends("/k/queue");
@@ -118,6 +128,3 @@ assert.throws(() => gfs.readSplit(null), TypeError);
 const status = await gfs.status();
 assert.deepEqual([status.serversUp, status.chunkSize, status.chunksLost], [3, 2 ** 26, 0]);
 assert(status.free > 0 && Array.isArray(status.codes));
-
-// The process warns of this replacement when it ends.
-gfs.createWriteStream("/k/never closed").write("lost");

@@ -26,10 +26,10 @@ await gfs.putMany([{ path: "/a", data: text }], { parents: true });
 sizes.push((await gfs.upload("a", "/a", { update: true })).files, (await gfs.status()).free);
 await gfs.setPolicy("/a", { ack: "primary", quotaBytes: null });
 for await (const job of gfs.consume("/a", "workers", { deadLetter: "/dead", maxTries: 3 })) {
-  await gfs.append("/results", job.data, { writer: job.id, sequence: 1 });
+  await gfs.append("/results", job.data, { writer: job.id, sequence: 1, since: job.since });
 }
 gfs.consume("/a", "g", { match: ["*.a"], exclude: "b", ignoreCase: true, settleMs: 1000, remove: true, content: true });
-await gfs.open("/a", "r", { gapless: true });
+sizes.push((await gfs.open("/a", "r", { incomplete: true })).begin, (await gfs.get("/a", { incomplete: true })).length);
 for (const split of await gfs.splits("/a", "lines", { maxLength: 1000 })) {
   for await (const lines of gfs.readSplit(split)) console.log(split.machines[0]?.host, lines.data.length);
 }

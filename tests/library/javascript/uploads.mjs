@@ -11,20 +11,11 @@ const parts = {
   async read() {
     const whole = await gfs.get(path);
     assert.ok(whole.equals(await buffer(gfs.createReadStream(path))));
-    assert.ok(whole.subarray(3).equals(await buffer(gfs.createReadStream(path, { start: 3, gapless: true }))));
-    const { size } = await gfs.stat(path);
-    assert.equal((await gfs.read(path, 0)).length, size);
+    const { size, begin } = await gfs.stat(path);
+    assert.ok(whole.subarray(3).equals(await buffer(gfs.createReadStream(path, { start: begin + 3 }))));
+    assert.equal((await gfs.read(path, begin)).length, size - begin);
     assert.equal((await buffer(gfs.createReadStream(path, { start: size - 3 }))).length, 3);
-    await assert.rejects(gfs.open(path, "w", { gapless: true }), /read-only/);
-    const warnings = [];
-    process.removeAllListeners("warning").on("warning", ({ message }) => warnings.push(message));
-    for (const options of [{ gapless: false }, undefined]) {
-      const file = await gfs.open(path, "r", options);
-      await file.read();
-      await file.read();
-      await file.close();
-    }
-    assert.match(warnings.join("\n"), /^[^\n]*gapless: true[^\n]*$/);
+    await assert.rejects(gfs.open(path, "r", { gapless: true }), /no option gapless/);
     process.stdout.write(whole);
   },
   async work() {

@@ -105,6 +105,69 @@ TEST_F(MasterMountsTest, ASilentMountIsFencedOnlyWhenItsLockIsWanted) {
   EXPECT_GT(locate_as(2, 1).value().version, before.version);
 }
 
+class ReaderMountTest : public MasterMountsTest {
+ protected:
+  static constexpr std::uint64_t kReaderMount = 3;
+
+  ReaderMountTest() {
+    reader.set_cluster(client->cluster());
+    EXPECT_TRUE(as_reader(bus::MountOpen{kReaderMount}));
+  }
+  template <class M>
+  Result<typename M::Reply> as_reader(M ask) {
+    return world.clock.run(reader.call(bus::Peer::at(kMasterAddress), std::move(ask), bus::CallOptions{20s}));
+  }
+  Result<bus::MountApply::Reply> submit(Step step) {
+    return as_reader(bus::MountApply{kReaderMount, 1, ++number, {std::move(step)}});
+  }
+  Result<bus::MountApply::Reply> set_locks(std::vector<bus::FileLock> locks) {
+    return submit({.kind = Step::Kind::lock, .flags = Step::kToken, .inode = file, .locks = std::move(locks)});
+  }
+  // The reader renews its lease, and the writer asks, every second. Returns whether the writer gets its way.
+  bool writer_gets_in(Duration within) {
+    for (const Instant end = world.clock.now() + within; world.clock.now() < end; world.clock.run_for(1s)) {
+      const Result<bus::MountWait::Reply> renewal = as_reader(bus::MountWait{kReaderMount, 1});
+      if (renewal && renewal->term == 1) renewed = world.clock.now();
+      if (await_lock(1, false, 0).free) return true;
+    }
+    return false;
+  }
+
+  bus::SimBus reader_bus{world.network, world.clock, "reader"};
+  bus::Endpoint reader{world.clock, world.random, reader_bus, {.role = bus::kReader, .program = "reader"}};
+  Instant renewed;
+};
+
+TEST_F(ReaderMountTest, AReaderGetsOnlySharedLocks) {
+  EXPECT_EQ(set_locks({kWhole}).error().code, Code::not_allowed);
+  EXPECT_EQ(submit({.kind = Step::Kind::set, .inode = file}).error().code, Code::not_allowed);
+  EXPECT_FALSE(set_locks({bus::FileLock()}).value().results.at(0).token);
+  EXPECT_EQ(lock(1), Code::conflict);
+}
+
+TEST_F(ReaderMountTest, AReaderThatKeepsAWriterOutIsFencedAfterItsLease) {
+  ASSERT_TRUE(set_locks({bus::FileLock()}));
+  EXPECT_FALSE(writer_gets_in(25s));
+  ASSERT_TRUE(writer_gets_in(10s));
+  EXPECT_GE(world.clock.now() - renewed, 10s) << "the reader may be reading until then";
+  EXPECT_EQ(as_reader(bus::MountWait{kReaderMount, 1}).value().term, 2u);
+}
+
+TEST_F(ReaderMountTest, AWithheldLeaseEndsEvenIfTheWriterGivesUp) {
+  ASSERT_TRUE(set_locks({bus::FileLock()}));
+  EXPECT_FALSE(writer_gets_in(23s));
+  world.clock.run_for(20s);
+  EXPECT_EQ(as_reader(bus::MountWait{kReaderMount, 1}).value().term, 2u);
+}
+
+TEST_F(ReaderMountTest, EachLockOfAReaderGetsTheWholeTime) {
+  for (int query = 0; query < 3; ++query) {
+    ASSERT_TRUE(set_locks({bus::FileLock()}));
+    EXPECT_FALSE(writer_gets_in(15s));
+    ASSERT_TRUE(set_locks({}));
+  }
+}
+
 TEST_F(MasterMountsTest, ANewLeaderGivesAFullLease) {
   ASSERT_EQ(lock(1), Code::ok);
   world.clock.run_for(1min);

@@ -107,9 +107,9 @@ Task<> check_append_file(History& history, const AppendHistory& appends, client:
                                      info.size, kept));
   }
   const std::vector<bus::ListChunks::Chunk> chunks = co_await filesystem.chunks(append_path(file));
+  std::uint64_t base = info.begin;  // the offset of the chunk, from the bytes that its predecessors really have
   for (const bus::ListChunks::Chunk& chunk : chunks) {
-    const std::uint64_t base = chunk.index * appends.chunk_size;
-    if (base < info.begin) continue;  // listed before it went
+    if (chunk.index * appends.chunk_size < info.begin_address()) continue;  // listed before it went
     const std::uint64_t from = std::max(base, appends.starts[file]) - base;
     std::string first;
     std::string first_name;
@@ -135,12 +135,13 @@ Task<> check_append_file(History& history, const AppendHistory& appends, client:
     if (first_name.empty()) {
       history.found(kName, fmt::format("{} chunk {} cannot be read from any member", append_path(file), chunk.handle));
     }
-    Parsed parsed = parse_records(first, base + from, appends.chunk_size);
+    Parsed parsed = parse_records(first, base + from);
     if (parsed.wrong.empty() && parsed.end < base + from + first.size()) parsed.wrong = "a record cut short";
     if (!parsed.wrong.empty()) {
       history.found(kName, fmt::format("{} holds at {} {}", append_path(file), parsed.end, parsed.wrong));
     }
     found.insert(found.end(), parsed.records.begin(), parsed.records.end());
+    base += from + first.size();
   }
   check_appends(history, appends, file, found, info.begin);
 }

@@ -1,6 +1,6 @@
 // Append checker. In the end an append file holds
 //
-// * each acknowledged record exactly once, at the acknowledged offset, on every member;
+// * each acknowledged record exactly once, on every member, after as many bytes as its acknowledged offset;
 // * each record of unknown outcome at most once, and no failed one;
 // * nothing else.
 //

@@ -110,8 +110,17 @@ class DeletionScenario {
 
   Task<> make_sparse() {
     const std::string path = new_path(kBySize, "sparse");
-    co_await put(path, "");
-    co_await admin().truncate(path, random_.between(500, 2 * kSizeAllowed));
+    if (random_.chance(0.5)) {
+      co_await put(path, "");
+      co_await admin().truncate(path, random_.between(500, 2 * kSizeAllowed));
+      co_return;
+    }
+    // The chunk has a hole before its last block.
+    sized_.note_written(path, 300);
+    const std::uint64_t offset = random_.between(1, 7) << 16;
+    const std::shared_ptr<client::File> file = co_await admin().open(path, client::Filesystem::Open::create);
+    co_await file->write(offset, Bytes::of(std::string(300, 's')));
+    co_await file->close();
   }
 
   Task<> commit() {

@@ -101,17 +101,14 @@ class Mirrors final : public Feature {
                        [this](Filesystem& filesystem) { return documents_->write_and_mirror(filesystem); });
   }
 
-  // The copy of a log with records has its gaps, and its expired start.
+  // The copy of a log keeps the records that have expired since they were copied.
   Task<> compare(Filesystem& filesystem, transfer::Target& copies, bus::FileInfo file) {
     std::string name = file.path.substr(kDirectory.size() + 1);
     if (file.type != bus::FileType::file || mirror::is_reserved(name) || equal_.contains(file.path)) co_return;
     if (co_await copies.find(mirror::kOpenName + "/" + name)) name = mirror::kOpenName + "/" + name;
     const std::unique_ptr<transfer::Content> copy = co_await copies.open(name, false);
-    std::string copied = (co_await copy->read(0, copy->size())).str();
-    std::string bytes = co_await read_rest(co_await filesystem.open(file.path, Filesystem::Open::read));
-    if (file.appends) {
-      for (std::string* text : {&copied, &bytes}) std::erase(*text, '\0');
-    }
+    const std::string copied = (co_await copy->read(copy->begin(), copy->size())).str();
+    const std::string bytes = co_await read_rest(co_await filesystem.open(file.path, Filesystem::Open::read));
     if (file.begin > 0 ? !copied.ends_with(bytes) : copied != bytes)
       co_await fail(Code::conflict, "{} has {} bytes, and its different copy {}", file.path, bytes.size(),
                     copied.size());

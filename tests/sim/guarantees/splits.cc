@@ -155,18 +155,17 @@ class SplitFiles final : public Feature {
   Task<Pieces> read_reference(client::PlannedSplit last, Filesystem& filesystem) {
     while (true) {
       const auto file = co_await filesystem.open(last.split.file.path, Filesystem::Open::read);
-      Pieces pieces = co_await read_sequentially(file, last, filesystem);
+      Pieces pieces = co_await read_sequentially(file, last);
       if (!file->in_doubt()) co_return pieces;
       co_await stage_.pause(10s);
     }
   }
 
-  Task<Pieces> read_sequentially(std::shared_ptr<client::File> file, client::PlannedSplit last,
-                                 Filesystem& filesystem) {
+  Task<Pieces> read_sequentially(std::shared_ptr<client::File> file, client::PlannedSplit last) {
     const std::uint64_t end = last.offset + last.length;
     Pieces pieces;
     if (last.split.unit == Unit::records) {
-      client::RecordReader reader(file, filesystem.chunk_size());
+      client::RecordReader reader(file);
       while (const std::optional<client::Record> record = co_await reader.next()) {
         if (record->after <= end) pieces[record->offset] = record->bytes.str();
       }

@@ -40,7 +40,6 @@ Task<> check_each(std::size_t count, std::function<Task<>(std::size_t)> check) {
 }
 
 Task<std::string> read_rest(std::shared_ptr<client::File> file) {
-  if (file->info().begin > 0) file->seek(file->info().begin);
   for (std::string all;;) {
     const Bytes piece = co_await file->next();
     if (piece.empty()) co_return all;
@@ -50,7 +49,7 @@ Task<std::string> read_rest(std::shared_ptr<client::File> file) {
 
 Task<std::vector<std::string>> read_records(client::Filesystem& filesystem, std::string path) {
   std::shared_ptr<client::File> file = co_await filesystem.open(std::move(path), client::Filesystem::Open::read);
-  client::RecordReader reader(std::move(file), filesystem.chunk_size());
+  client::RecordReader reader(std::move(file));
   std::vector<std::string> records;
   while (const std::optional<client::Record> record = co_await reader.next()) records.push_back(record->bytes.str());
   co_return records;

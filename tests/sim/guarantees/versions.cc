@@ -1,8 +1,8 @@
 #include "tests/sim/guarantees/versions.h"
 
 #include "base/probe.h"
+#include "client_cli/client/whole/checked_file.h"
 #include "client_cli/client/whole/upload.h"
-#include "client_cli/client/whole/version_reader.h"
 
 namespace gfs::sim::guarantees {
 namespace {
@@ -79,7 +79,8 @@ class RewrittenFiles final : public Feature {
 
   Task<> read(std::string way, Filesystem& filesystem) {
     while (!stage_.stopping) {
-      const Result<> done = co_await read_once(way, filesystem).outcome();
+      Task<> reading = stage_.random.chance(0.5) ? read_once(way, filesystem) : read_open_file(way, filesystem);
+      const Result<> done = co_await std::move(reading).outcome();
       if (!done && done.error().code == Code::conflict) {
         PROBE("a file was rewritten during a read");
         if (way == "replaced") stage_.site.found("versions", "a replacement broke a read: " + done.error().text());
@@ -91,17 +92,28 @@ class RewrittenFiles final : public Feature {
   Task<> read_once(std::string way, Filesystem& filesystem) {
     client::VersionReader reader(filesystem, path_of(way));
     co_await reader.open({.path = path_of(way)});
-    const bus::WriteState writes = reader.found().writes;
-    if (writes.being_written && writes.open_ms >= to_ms(client::VersionReader::kQuietMax))
-      co_return;  // marked as incomplete
     const std::uint64_t size = reader.found().record.size;
     const Bytes first = co_await reader.read(0, size / 2);
     co_await stage_.pause(way == "replaced" && stage_.random.chance(0.1) ? 80s : 2s);
     const Bytes second = co_await reader.read(size / 2, size - size / 2);
     co_await reader.confirm();
+    judge(way, first, second);
+  }
+
+  // As a program that has the file open in a library.
+  Task<> read_open_file(std::string way, Filesystem& filesystem) {
+    const auto file = co_await client::CheckedFile::open(filesystem, path_of(way));
+    file->stay_open();
+    const Bytes first = co_await file->read(0, kHalf);
+    co_await stage_.pause(2s);
+    const Bytes second = co_await file->read(kHalf, 2 * kHalf);
+    judge(way, first, second);
+  }
+
+  void judge(const std::string& way, const Bytes& first, const Bytes& second) {
     ++whole_;
-    if (size != 2 * kHalf || first != second)
-      stage_.site.found("versions", fmt::format("{} bytes of {} are no version", size, way));
+    if (first.size() != kHalf || first != second)
+      stage_.site.found("versions", fmt::format("{} bytes of {} are no version", first.size() + second.size(), way));
   }
 
   Stage& stage_;

@@ -93,7 +93,7 @@ Bytes record_of(const RecordName& name, std::uint64_t size) {
 
 std::string append_path(std::size_t file) { return "/append/a" + std::to_string(file); }
 
-Parsed parse_records(std::string_view bytes, std::uint64_t offset, std::uint64_t chunk_size) {
+Parsed parse_records(std::string_view bytes, std::uint64_t offset) {
   Parsed out;
   out.end = offset;
   const std::uint64_t begin = offset;
@@ -102,14 +102,8 @@ Parsed parse_records(std::string_view bytes, std::uint64_t offset, std::uint64_t
     const std::string_view rest = bytes.substr(out.end - begin);
     const auto first = static_cast<std::uint8_t>(rest[0]);
     if (first == 0) {
-      const std::uint64_t to = std::min((out.end / chunk_size + 1) * chunk_size, limit);
-      const std::string_view gap = rest.substr(0, to - out.end);
-      if (gap.find_first_not_of('\0') != std::string_view::npos) {
-        out.wrong = fmt::format("zeros that end at {}", out.end + gap.find_first_not_of('\0'));
-        return out;
-      }
-      out.end = to;
-      continue;
+      out.wrong = "zeros that no client appended";
+      return out;
     }
     if (rest.size() < kRecordMin) return out;
     Placed placed{{(first >> 4) & 7u, first & 15, number_at(rest, 1, 2)}, out.end, number_at(rest, 3, 3)};

@@ -70,11 +70,11 @@ struct Placed {
 
 struct Parsed {
   std::vector<Placed> records;
-  std::uint64_t end = 0;  // the offset after the last whole record, or after the zeros that follow it
+  std::uint64_t end = 0;  // the offset after the last whole record
   std::string wrong;      // what is there instead of a record; empty: nothing, or an incomplete record
 };
 
-// Parses the records from `offset`, where one must begin. Zeros up to the end of a chunk are a gap.
-Parsed parse_records(std::string_view bytes, std::uint64_t offset, std::uint64_t chunk_size);
+// Parses the records from `offset`, where one must begin.
+Parsed parse_records(std::string_view bytes, std::uint64_t offset);
 
 }  // namespace gfs::sim

@@ -122,20 +122,31 @@ Task<std::set<std::uint64_t>> MirrorChecker::ids_in_target(bool with_kept) {
 
 Task<> MirrorChecker::inspect_log(transfer::Entry entry) {
   const std::unique_ptr<transfer::Target> tree = as_target(target_);
-  const std::unique_ptr<Content> opened = co_await tree->open(entry.name, false);
+  std::unique_ptr<Content> opened = co_await tree->read_log(entry.name);
+  // On a disk, the records before the last missed bytes have no known offsets.
+  std::uint64_t missed = 0, placed_from = 0;
+  if (!target_.disk.empty()) {
+    std::unique_ptr<Content> file = co_await tree->open(entry.name, false);
+    missed = opened->size() - file->size();
+    placed_from = opened->begin() - missed;
+    opened = std::move(file);
+  }
   Content& log = *opened;
   const auto* in_cluster = dynamic_cast<ClusterFile*>(&log);
   std::uint64_t from_start = 0;
   std::uint64_t& read_to = in_cluster != nullptr ? read_to_[in_cluster->info().inode] : from_start;
   if (read_to >= log.size()) co_return;
   const auto source = [&](std::uint64_t offset) { return read_written(log, offset, target_.plan.chunk_size); };
-  client::RecordReader reader(target_.world, source, target_.plan.chunk_size, read_to);
+  client::RecordReader reader(target_.world, source, read_to);
+  std::set<std::uint64_t> ids;
   std::uint64_t skipped = 0;
   while (const std::optional<client::Record> record = co_await reader.next()) {
     const std::uint64_t id = number_at(record->bytes.view(), 0);
-    const std::uint64_t first = offsets_.try_emplace(id, record->offset).first->second;
-    if (first != record->offset)
-      found(fmt::format("{} has record {} at {} and at {}", entry.name, id, first, record->offset));
+    if (!ids.insert(id).second) found(fmt::format("{} has record {} twice", entry.name, id));
+    if (const std::uint64_t at = record->offset + missed; record->offset >= placed_from) {
+      const std::uint64_t first = offsets_.try_emplace(id, at).first->second;
+      if (first != at) found(fmt::format("{} has record {} at {} and at {}", entry.name, id, first, at));
+    }
     // The source has zeros between records if a sync has raced with a truncation.
     const std::uint64_t from = std::max(read_to, log.begin());
     if (std::exchange(skipped, reader.skipped()) != reader.skipped()) {
@@ -147,11 +158,13 @@ Task<> MirrorChecker::inspect_log(transfer::Entry entry) {
   }
 }
 
-void MirrorChecker::check_offsets(const std::map<std::uint64_t, std::uint64_t>& acknowledged) {
+void MirrorChecker::check_offsets(const std::map<std::uint64_t, client::Appended>& acknowledged) {
   for (const auto& [id, offset] : offsets_) {
     const auto known = acknowledged.find(id);
-    if (known != acknowledged.end() && known->second != offset)
-      return found(fmt::format("record {} is at {} in the source and at {} in the target", id, known->second, offset));
+    if (known == acknowledged.end()) continue;
+    const std::uint64_t expected = target_.disk.empty() ? known->second.address : known->second.offset;
+    if (expected != offset)
+      return found(fmt::format("record {} is at {} in the source and at {} in the target", id, expected, offset));
   }
 }
 
@@ -192,24 +205,26 @@ Task<std::string> MirrorChecker::difference(bool exact, std::string ignored) {
 }
 
 Task<std::string> MirrorChecker::compare_bytes(std::string name, std::string place) {
+  const auto positions = target_.disk.empty() ? ClusterFile::Positions::addresses : ClusterFile::Positions::offsets;
   const std::unique_ptr<ClusterFile> original =
-      co_await ClusterFile::open(source_.admin(), transfer::join(source_.top, name));
+      co_await ClusterFile::open(source_.admin(), transfer::join(source_.top, name), positions);
   if (!original) co_await fail(Code::not_found, "{} is gone", name);
   const std::unique_ptr<transfer::Target> tree = as_target(target_);
-  const std::unique_ptr<Content> copy = co_await tree->open(std::move(place), false);
   if (!original->info().appends) {
+    const std::unique_ptr<Content> copy = co_await tree->open(std::move(place), false);
     const Bytes bytes = co_await original->read(0, original->size());
     co_return bytes == co_await copy->read(0, copy->size()) ? "" : name + " has other bytes in the target";
   }
-  const bool is_gapless = !target_.disk.empty() && kind_of(name) == 'u';
-  const client::FileMap gaps = is_gapless ? co_await original->gaps() : client::FileMap();
+  const std::unique_ptr<Content> copy = co_await tree->read_log(std::move(place));
+  if (!target_.disk.empty() && copy->begin() > original->begin())
+    co_return name + " lacks retained bytes in the target";
   for (std::uint64_t offset = original->begin();;) {
     const client::Written ours = co_await original->file().read_written(offset);
     client::Written theirs{ours.offset, {}};
     if (target_.disk.empty()) {
       theirs = co_await read_written(*copy, offset + ours.missed, target_.plan.chunk_size);
     } else {
-      const std::uint64_t at = gaps.shown_size(ours.bytes.empty() ? std::max(offset, original->size()) : ours.offset);
+      const std::uint64_t at = ours.bytes.empty() ? std::max(offset, original->size()) : ours.offset;
       theirs.bytes = co_await copy->read(at, std::max<std::size_t>(ours.bytes.size(), 1));
     }
     if (ours.bytes != theirs.bytes || (!ours.bytes.empty() && ours.offset != theirs.offset)) {

@@ -22,8 +22,9 @@ class MirrorChecker {
   Task<> watch();
   // Checks the database on a disk as a mirror that is killed now would leave it.
   void inspect_database_on_disk();
-  // Compares the records that watch() has seen with the offsets that the source has acknowledged.
-  void check_offsets(const std::map<std::uint64_t, std::uint64_t>& acknowledged);
+  // Compares the records that watch() has seen with their offsets in the source, or their addresses if the target is a
+  // cluster.
+  void check_offsets(const std::map<std::uint64_t, client::Appended>& acknowledged);
   // Returns a difference between the trees, or "". `exact`: the target has no additional names.
   Task<std::string> difference(bool exact, std::string ignored);
 

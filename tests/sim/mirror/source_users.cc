@@ -79,7 +79,7 @@ Task<std::uint64_t> SourceUsers::append(std::string path) {
   const std::uint64_t id = ++last_id_;
   const std::string record = number_bytes(id) + std::string(random_.below(random_.chance(0.3) ? 60 << 10 : 200), 'r');
   const client::Appended appended = co_await writer.append(record);
-  acknowledged[id] = appended.offset;
+  acknowledged[id] = appended;
   if (random_.chance(0.2)) co_await writer.appender().sync();
   co_return appended.offset + appended.length;
 }

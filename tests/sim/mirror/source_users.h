@@ -28,7 +28,7 @@ class SourceUsers {
   bool one_log = false;       // records go only to the log l0
   bool same_times = false;    // only events can tell some files apart, so the mirror must not miss any
   bool spare_chunks = false;  // no bytes are overwritten or truncated, so a restored master finds all its chunks intact
-  std::map<std::uint64_t, std::uint64_t> acknowledged;  // the offset of each record, by its id
+  std::map<std::uint64_t, client::Appended> acknowledged;  // by the id of the record
   std::uint64_t changes = 0;
 
  private:

@@ -122,7 +122,8 @@ void AppendWork::ended(const RecordName& name, const Result<client::Appended>& r
                              {"answer", result ? "ok" : result.error().text()}});
   Fate fate = Fate::ok;
   if (!result) fate = result.error().outcome() == Outcome::may_have_happened ? Fate::unknown : Fate::failed;
-  if (result) acknowledged_[name] = result->offset;
+  if (result && result->expired) fate = Fate::unknown;  // a snapshot may still have it, at an offset that is not known
+  if (fate == Fate::ok) acknowledged_[name] = result->offset;
   if (result && result->repeat) ++shared_.appends.repeats;
   if (result && keeps_id() && result->request.sequence != name.number) {
     shared_.history.found("append",
@@ -161,7 +162,7 @@ Task<> AppendWork::look() {
   if (!bytes && bytes.error().code == Code::not_kept && shared_.plan.append_kept > 0) co_return;
   if (!bytes) co_await fail(bytes.error());
   if (shared_.appends.last_loss >= began) co_return;  // the known record may be lost
-  check_seen(shared_.history, shared_.appends, file, parse_records(bytes->view(), from, shared_.plan.chunk_size));
+  check_seen(shared_.history, shared_.appends, file, parse_records(bytes->view(), from));
 }
 
 Task<> prepare_files(SimExecutor& world, Shared& shared, client::Filesystem& filesystem) {

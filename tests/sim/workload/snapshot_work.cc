@@ -119,7 +119,7 @@ void SnapshotWork::check_data(KnownSnapshot& snapshot, std::uint64_t offset, con
 }
 
 void SnapshotWork::check_records(KnownSnapshot& snapshot, std::uint64_t offset, const Bytes& got) {
-  const Parsed parsed = parse_records(got.view(), offset, shared_.plan.chunk_size);
+  const Parsed parsed = parse_records(got.view(), offset);
   check_seen(shared_.history, shared_.appends, snapshot.file, parsed);
   std::set<RecordName> there;
   for (const Placed& placed : parsed.records) {

@@ -115,11 +115,7 @@ Task<> TruncateWork::append(std::string path, Model* model) {
   const std::shared_ptr<client::Appender> appender = co_await filesystem_.open_appender(path);
   const client::Appended appended = co_await appender->append(Bytes::of(record));
   co_await appender->close();
-  // A record that does not fit into the last chunk starts the next one.
-  const std::uint64_t chunk = shared_.plan.chunk_size;
-  const bool fits = model->size % chunk + record.size() <= chunk;
-  const std::uint64_t end = fits ? model->size : (model->size / chunk + 1) * chunk;
-  if (appended.offset != end && shared_.history.last_loss < began) {
+  if (appended.offset != model->size && shared_.history.last_loss < began) {
     shared_.history.found("durability",
                           fmt::format("{} has {} bytes, and got a record at {}", path, model->size, appended.offset));
   }

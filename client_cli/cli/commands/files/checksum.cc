@@ -1,6 +1,7 @@
 #include "base/encoding/crc32c.h"
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/each_path.h"
+#include "client_cli/cli/commands/files/incomplete_option.h"
 #include "client_cli/cli/output/progress.h"
 #include "client_cli/cli/transfer/remote_stream.h"
 #include "client_cli/transfer/paths.h"
@@ -9,9 +10,9 @@ namespace gfs::cli {
 
 namespace {
 
-Result<> print_checksum(Session& session, const std::string& path) {
+Result<> print_checksum(Session& session, const std::string& path, client::Accept accept) {
   Output& out = session.out();
-  RemoteReader reader(session);
+  RemoteReader reader(session, accept);
   Result<> opened = reader.open(path, std::nullopt);
   if (!opened) return opened;
   Progress progress(out, std::string(base_name(path)), reader.remaining());
@@ -36,7 +37,7 @@ Result<> print_checksum(Session& session, const std::string& path) {
 
 Result<int> run_checksum(Session& session, const Arguments& arguments) {
   return for_each_path(session, "checksum", arguments.rest(),
-                       [&](const std::string& path) { return print_checksum(session, path); });
+                       [&](const std::string& path) { return print_checksum(session, path, accept_of(arguments)); });
 }
 
 }  // namespace
@@ -44,13 +45,13 @@ Result<int> run_checksum(Session& session, const Arguments& arguments) {
 const Command kChecksum{
     .name = "checksum",
     .group = "Files",
-    .usage = "PATH...",
+    .usage = "PATH... [--incomplete]",
     .summary = "compute the CRC32C of files",
     .help =
         "Reads each file completely and verifies every block. Of a file with a retention\n"
         "policy, it reads the part that is still kept.\n"
         "Example: checksum /backup/disk.img",
-    .options = {},
+    .options = {kIncompleteOption},
     .arguments_min = 1,
     .arguments_max = kManyArguments,
     .run = run_checksum,

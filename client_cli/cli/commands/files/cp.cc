@@ -1,4 +1,5 @@
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/files/incomplete_option.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/transfer/remote_tree.h"
 #include "client_cli/cli/transfer/shown_copy.h"
@@ -19,7 +20,8 @@ class Copy {
         recursive_(arguments.has("recursive")),
         several_(sources_.size() > 1),
         targets_(session, destination_, sources_),
-        copy_(session, {Route::within_cluster, arguments.has("force")},
+        copy_(session,
+              {.kind = Route::within_cluster, .replace = arguments.has("force"), .accept = accept_of(arguments)},
               {.verb = "cp",
                .choice = {.replace = arguments.has("force")},
                .label = std::string(base_name(several_ ? destination_.path : sources_.front())),
@@ -96,7 +98,7 @@ Result<int> run_cp(Session& session, const Arguments& arguments) {
 const Command kCp{
     .name = "cp",
     .group = "Files",
-    .usage = "[-f] [-r] SOURCE... TARGET",
+    .usage = "[-f] [-r] [--incomplete] SOURCE... TARGET",
     .summary = "copy files within the cluster",
     .help =
         "The data passes through this machine. If TARGET is a directory, the copies are\n"
@@ -105,7 +107,8 @@ const Command kCp{
         "part that is still kept is copied.\n"
         "Example: cp /logs/today /backup/",
     .options = {{'f', "force", "", "overwrite existing files"},
-                {'r', "recursive", "", "copy directories and their contents"}},
+                {'r', "recursive", "", "copy directories and their contents"},
+                kIncompleteOption},
     .arguments_min = 2,
     .arguments_max = kManyArguments,
     .run = run_cp,

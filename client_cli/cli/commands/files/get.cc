@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/files/incomplete_option.h"
 #include "client_cli/cli/commands/files/update_options.h"
 #include "client_cli/cli/demo/demo_cluster.h"
 #include "client_cli/cli/session/exit_code.h"
@@ -34,8 +35,8 @@ Destination destination_here(const std::string& text) {
 }
 
 // Writes a file into a device, fifo or socket, which stays what it is. Waits for the reader of a fifo.
-Result<int> get_into(Session& session, const std::string& path, const std::string& local) {
-  RemoteReader reader(session, true);
+Result<int> get_into(Session& session, const std::string& path, const std::string& local, client::Accept accept) {
+  RemoteReader reader(session, accept);
   Result<> opened = reader.open(path, std::nullopt);
   if (!opened) return fail(std::move(opened));
   const int target = ::open(local.c_str(), O_WRONLY | O_CLOEXEC);
@@ -67,7 +68,10 @@ class Get {
         several_(sources_.size() > 1),
         choice_(choice),
         copy_(session,
-              {.kind = Route::download, .stop = interrupted, .lost = arguments.has("salvage") ? &lost_ : nullptr},
+              {.kind = Route::download,
+               .stop = interrupted,
+               .lost = arguments.has("salvage") ? &lost_ : nullptr,
+               .accept = arguments.has("salvage") ? client::Accept::any : accept_of(arguments)},
               {.verb = "get",
                .choice = choice,
                .label = std::string(base_name(sources_.front())),
@@ -195,8 +199,8 @@ Result<int> run_get(Session& session, const Arguments& arguments) {
   if (sources == 1 && (local == "-" || takes_bytes(local, arguments.has("force")))) {
     Result<std::string> path = session.path(arguments[0]);
     if (!path) return fail(std::move(path));
-    if (local != "-") return get_into(session, *path, local);
-    const Result<> written = write_to_output(session, *path, std::nullopt, true);
+    if (local != "-") return get_into(session, *path, local, accept_of(arguments));
+    const Result<> written = write_to_output(session, *path, std::nullopt, accept_of(arguments));
     if (!written) return fail(written.error());
     return kOk;
   }
@@ -226,15 +230,19 @@ const Command kGet{
         "--delete deletes last, and only if nothing failed. If PATH has no files, it also\n"
         "needs -f.\n"
         "Of a file with a retention policy, the part that is still kept is downloaded.\n"
+        "A file that is being rewritten, or that changes during the download, is not\n"
+        "stored. One that its writer has not closed never overwrites a local file.\n"
         "--salvage downloads a file even if some blocks are damaged in every replica. It\n"
         "writes zeros in their place, lists their positions, and exits with status 7.\n"
+        "It implies --incomplete.\n"
         "Example: get -r --update /photos ./photos-back",
     .options = {{'f', "force", "", "overwrite existing files"},
                 {'r', "recursive", "", "download directories and their contents"},
                 {'u', "update", "", "download only what differs; overwrites without -f"},
                 {0, "delete", "", "with --update: permanently delete local entries that are not in PATH"},
                 {'n', "dry-run", "", "print the planned actions without performing them"},
-                {0, "salvage", "", "download the intact parts of a damaged file"}},
+                {0, "salvage", "", "download the intact parts of a damaged file"},
+                kIncompleteOption},
     .arguments_min = 1,
     .arguments_max = kManyArguments,
     .run = run_get,

@@ -31,8 +31,8 @@ std::size_t take(std::string_view text, Wanted& wanted) {
 }
 
 Result<> print_head(Session& session, const std::string& path, Wanted wanted) {
-  RemoteReader reader(session);
-  Result<> opened = reader.open(path, 0);
+  RemoteReader reader(session, client::Accept::any);
+  Result<> opened = reader.open(path, std::nullopt);
   if (!opened) return opened;
   while (wanted.count > 0) {
     Result<Bytes> piece = reader.next();

@@ -158,7 +158,7 @@ const Command kSetpolicy{
         "\n"
         "A quota limits everything below its directory. Bytes are counted at a file's\n"
         "last fsync or close, or a minute after they were written. The byte quota is\n"
-        "checked when a file needs another chunk.\n"
+        "checked when a file needs another chunk or fills a hole. Holes do not count.\n"
         "\n"
         "With --ack all (the default), a write is acknowledged when every replica has it.\n"
         "With --ack primary, it is acknowledged when the first replica has it, and the\n"

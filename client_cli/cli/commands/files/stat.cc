@@ -5,6 +5,7 @@
 #include "client_cli/cli/output/table.h"
 #include "client_cli/cli/session/file_json.h"
 #include "client_cli/cli/transfer/walk.h"
+#include "client_cli/client/addresses.h"
 
 namespace gfs::cli {
 
@@ -12,7 +13,25 @@ namespace {
 
 constexpr const char* kBegin = "  (earlier bytes have expired)";
 
+Result<int> print_new_offset(Session& session, const Arguments& arguments) {
+  if (arguments.count() != 1) return fail(Code::invalid_argument, "--old-offset takes one file");
+  Result<std::uint64_t> old = arguments.number("old-offset", 0, 0, UINT64_MAX / 2);
+  if (!old) return fail(std::move(old));
+  return for_each_path(session, "stat", arguments.rest(), [&](const std::string& path) -> Result<> {
+    Result<std::uint64_t> offset = session.run<std::uint64_t>(
+        [path, old = *old](Filesystem& filesystem) { return client::convert_old_offset(filesystem, path, old); });
+    if (!offset) return fail(std::move(offset));
+    if (session.out().json()) {
+      session.out().object({{"path", path}, {"offset", *offset}});
+    } else {
+      session.out().line(std::to_string(*offset));
+    }
+    return {};
+  });
+}
+
 Result<int> run_stat(Session& session, const Arguments& arguments) {
+  if (arguments.has("old-offset")) return print_new_offset(session, arguments);
   Output& out = session.out();
   return for_each_path(session, "stat", arguments.rest(), [&](const std::string& path) -> Result<> {
     Result<FileInfo> info = stat(session, path);
@@ -48,10 +67,13 @@ Result<int> run_stat(Session& session, const Arguments& arguments) {
 const Command kStat{
     .name = "stat",
     .group = "Files",
-    .usage = "PATH...",
+    .usage = "PATH... | --old-offset N PATH",
     .summary = "show the metadata of a path",
-    .help = "Example: stat /logs/today",
-    .options = {},
+    .help =
+        "With --old-offset, it converts an offset that a program has stored under gfs\n"
+        "0.7.0 or earlier. Convert each such offset exactly once.\n"
+        "Example: stat /logs/today",
+    .options = {{0, "old-offset", "N", "print only the offset of the byte that 0.7.0 had at N"}},
     .arguments_min = 1,
     .arguments_max = kManyArguments,
     .run = run_stat,

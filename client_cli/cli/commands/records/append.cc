@@ -75,7 +75,8 @@ const Command kAppend{
         "Appends up to 16 MiB from FILE or standard input, without framing, and prints\n"
         "the offset. A missing file is created. The bytes are stored exactly once and at\n"
         "the same offset on all replicas, even if failures occur. Use `rappend` for\n"
-        "records that can be read back individually.\n"
+        "records that can be read back individually. A file takes either records or raw\n"
+        "appends, whichever came first.\n"
         "Example: append /logs/today entry.txt",
     .options = with_request_options(),
     .arguments_min = 1,

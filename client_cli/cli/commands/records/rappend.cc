@@ -238,6 +238,7 @@ Result<int> run_rappend(Session& session, const Arguments& arguments) {
   if (arguments.has("crlf") && (arguments.has("raw") || arguments.has("length-prefixed")))
     return fail(Code::invalid_argument, "--crlf is for lines: not with --raw or --length-prefixed");
   client::AppendOptions options;
+  options.kind = arguments.has("raw") ? client::AppendKind::raw : client::AppendKind::records;
   if (arguments.has("client")) {
     std::optional<ClientId> client = ClientId::parse(arguments.value("client"));
     if (!client || client->nil()) {
@@ -287,7 +288,8 @@ const Command kRappend{
     .summary = "append records from standard input",
     .help =
         "Appends each line as a record, framed so that `records` can read it back, and\n"
-        "prints the offsets in input order. A missing file is created.\n"
+        "prints the offsets in input order. A missing file is created. A file takes\n"
+        "either records or raw appends, whichever came first.\n"
         "The command stops at the first record that fails and reports how many were\n"
         "appended; their offsets have been printed. It exits with status 7 if only some\n"
         "records were appended.\n"

@@ -1,8 +1,10 @@
 #include "client_cli/cli/commands/commands.h"
+#include "client_cli/cli/commands/files/incomplete_option.h"
 #include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/commands/records/record_output.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/client/record_reader.h"
+#include "client_cli/client/whole/checked_file.h"
 #include "client_cli/transfer/transfer.h"
 
 namespace gfs::cli {
@@ -19,20 +21,30 @@ struct Reading {
   Session& session;
   std::string path;
   std::uint64_t from = 0;
-  std::shared_ptr<RecordReader> reader;
+  client::Accept accept = client::Accept::growing;
+  std::shared_ptr<client::CheckedFile> source = {};
+  std::shared_ptr<RecordReader> reader = {};
+  std::string warning = {};
 };
 
 Task<std::vector<Record>> some_records(Reading& reading, Filesystem& filesystem) {
   if (!reading.reader) {
-    Filesystem::Open how = Filesystem::Open::read;
-    std::shared_ptr<client::File> file = co_await filesystem.open(reading.path, how);
-    reading.reader = std::make_shared<RecordReader>(std::move(file), filesystem.chunk_size(), reading.from);
+    reading.source = co_await client::CheckedFile::open(filesystem, reading.path, reading.accept);
+    std::shared_ptr<client::File> file = reading.source->file();
+    co_await client::check_record_offset(file, reading.from);
+    reading.reader = std::make_shared<RecordReader>(std::move(file), reading.from);
     reading.reader->on_unframed(warning_of_unframed(reading.session, reading.path));
   }
   std::vector<Record> records;
   for (std::size_t bytes = 0; bytes < kAtOnce;) {
     std::optional<Record> record = co_await reading.reader->next();
-    if (!record) break;
+    if (!record && !records.empty()) break;  // they are printed before an error about the end
+    if (!record) {
+      if (co_await reading.source->has_more()) continue;
+      co_await reading.source->confirm();
+      reading.warning = reading.source->warning();
+      break;
+    }
     bytes += record->after - record->offset;
     records.push_back(std::move(*record));
   }
@@ -41,6 +53,7 @@ Task<std::vector<Record>> some_records(Reading& reading, Filesystem& filesystem)
 
 Task<> drop(Reading& reading) {
   reading.reader.reset();
+  reading.source.reset();
   co_return;
 }
 
@@ -73,9 +86,10 @@ Result<int> run_records(Session& session, const Arguments& arguments) {
     });
     return fail(std::move(ended));  // print_all() always ends with an error
   }
-  Reading reading{session, *path, *from, {}};
+  Reading reading{session, *path, *from, accept_of(arguments)};
   Result<> done = print_all(reading, length_prefixed);
-  if (reading.reader) (void)session.run_to_end<void>([&reading](Filesystem&) { return drop(reading); });
+  if (!reading.warning.empty()) session.warn(*path + " " + reading.warning);
+  if (reading.source) (void)session.run_to_end<void>([&reading](Filesystem&) { return drop(reading); });
   if (!done) return fail(std::move(done));
   return kOk;
 }
@@ -96,7 +110,8 @@ const Command kRecords{
         "Example: records /logs/today --from 65536",
     .options = {{0, "from", "OFFSET", "start at this offset, as printed by rappend or --json"},
                 {'f', "follow", "", "keep printing new records"},
-                {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"}},
+                {0, "length-prefixed", "", "frame each record with a 4-byte big-endian length instead of a newline"},
+                kIncompleteOption},
     .arguments_min = 1,
     .arguments_max = 1,
     .run = run_records,

@@ -2,6 +2,7 @@
 #include "client_cli/cli/commands/commands.h"
 #include "client_cli/cli/commands/records/following.h"
 #include "client_cli/cli/session/exit_code.h"
+#include "client_cli/client/whole/checked_file.h"
 
 namespace gfs::cli {
 
@@ -10,7 +11,7 @@ namespace {
 using client::File;
 using client::Followed;
 
-constexpr std::uint64_t kPiece = 1 << 20;  // File::read_gapless gives at most this much of one chunk
+constexpr std::uint64_t kPiece = 1 << 20;
 constexpr std::uint64_t kLines = 10;
 
 struct Wanted {
@@ -34,23 +35,21 @@ std::optional<std::size_t> begin_in(std::string_view text, bool at_end, Wanted& 
   return std::nullopt;
 }
 
-// Searches backwards, piece by piece. The bytes are those that cat writes: holes are zeros, and gaps after sealed chunks
-// do not count.
+// Searches backwards, piece by piece.
 Task<std::uint64_t> find_begin(std::shared_ptr<File> file, Wanted wanted) {
   std::uint64_t end = file->size();
   if (wanted.count == 0) co_return end;
-  bool at_end = true;
-  while (end > 0) {
-    const std::uint64_t begin = (end - 1) / kPiece * kPiece;
-    const Result<Bytes> piece = co_await file->read_gapless(begin, end - begin).outcome();
-    if (!piece && piece.error().code == Code::not_kept) co_return end;  // the file begins here
+  const std::uint64_t first = file->info().begin;
+  while (end > first) {
+    const std::uint64_t begin = std::max(first, (end - 1) / kPiece * kPiece);
+    const Result<Bytes> piece = co_await file->read_exactly(begin, end - begin).outcome();
+    if (!piece && piece.error().code == Code::not_kept) break;  // it has expired meanwhile
     if (!piece) co_await fail(piece.error());
-    const std::optional<std::size_t> found = begin_in(piece->view(), at_end, wanted);
+    const std::optional<std::size_t> found = begin_in(piece->view(), end == file->size(), wanted);
     if (found) co_return begin + *found;
-    if (!piece->empty()) at_end = false;
     end = begin;
   }
-  co_return 0;
+  co_return end;
 }
 
 // The file lives on the client's thread.
@@ -60,30 +59,29 @@ struct Tail {
   std::shared_ptr<File> file;
   std::uint64_t at = 0;
   bool follow = false;
+  std::shared_ptr<client::CheckedFile> source = {};  // of `file`
 };
 
 Task<> begin(Tail& tail, Filesystem& filesystem) {
-  constexpr Filesystem::Open kRead = Filesystem::Open::read;
-  tail.file = co_await filesystem.open(tail.path, kRead);
+  tail.source = co_await client::CheckedFile::open(filesystem, tail.path, client::Accept::any);
+  tail.source->stay_open();
+  tail.file = tail.source->file();
   tail.at = co_await find_begin(tail.file, tail.wanted);
 }
 
 // Empty at the end of the file, or where the follower has to wait for a write.
 Task<Bytes> next_piece(Tail& tail) {
-  const std::uint64_t size = tail.file->size();
-  Bytes piece;
-  while (piece.empty() && tail.at < size) {
-    const std::uint64_t end = std::min(size, (tail.at / kPiece + 1) * kPiece);
-    piece = co_await tail.file->read_gapless(tail.at, end - tail.at);
-    if (const std::uint64_t settled = std::max(tail.at, tail.file->first_unsettled()); tail.follow && settled < end)
-      co_return piece.slice(0, std::min(piece.size(), settled - std::exchange(tail.at, settled)));
-    tail.at = end;
-  }
-  co_return piece;
+  const Bytes piece = co_await tail.file->read_exactly(tail.at, kPiece - tail.at % kPiece);
+  const std::uint64_t settled = tail.follow ? std::max(tail.at, tail.file->first_unsettled()) - tail.at : UINT64_MAX;
+  const std::uint64_t size = std::min<std::uint64_t>(piece.size(), settled);
+  tail.at += size;
+  if (size == 0 && !tail.follow) co_await tail.source->check_end();
+  co_return piece.slice(0, size);
 }
 
 Task<> drop(Tail& tail) {
   tail.file.reset();
+  tail.source.reset();
   co_return;
 }
 

@@ -47,7 +47,8 @@ export function textView(path, isAtEnd, { onRange, onProblem, signal }) {
     const room = isAtEnd ? bytes.length : start + SHOWN_BYTES - end;
     if (bytes.length > 0 && room > 0) append(bytes.subarray(0, room));
     const isWhole = start === begin && end === total;
-    onRange(isWhole ? size(total) : `The ${isAtEnd ? "last" : "first"} ${size(end - start)} of ${size(total)}`, isWhole);
+    const kept = size(total - begin);
+    onRange(isWhole ? kept : `The ${isAtEnd ? "last" : "first"} ${size(end - start)} of ${kept}`, isWhole);
     if (!isAtEnd && end < total && end - start >= SHOWN_BYTES) polling.abort();
     return end < total && !polling.signal.aborted;
   }

@@ -39,6 +39,22 @@ Result<bus::FileInfo> answer(const MasterState& state, bus::Stat ask) {
   return state.info(*inode, std::move(ask.path));
 }
 
+Result<bus::ListGaps::Reply> answer(const MasterState& state, const bus::ListGaps& ask) {
+  if (Result<> there = state.check_file(ask.inode); !there) return fail(std::move(there));
+  return gaps_of(state, ask.inode, ask.from);
+}
+
+bus::ListGaps::Reply gaps_of(const MasterState& state, InodeId inode, std::uint64_t from) {
+  bus::ListGaps::Reply reply;
+  reply.gaps = state.names().gaps().of(inode).gaps_from(from, bus::ListGaps::kPageMax + 1);
+  reply.more = reply.gaps.size() > bus::ListGaps::kPageMax;
+  if (reply.more) reply.gaps.pop_back();
+  reply.before = state.gaps_before(inode, from);
+  reply.begin = state.names().retention().begin(inode);
+  reply.expired_gaps = state.names().retention().expired_gaps(inode);
+  return reply;
+}
+
 Result<bus::Exists::Reply> answer(const MasterState& state, const bus::Exists& ask) {
   Result<InodeId> found = state.names().find(ask.path);
   bus::Exists::Reply reply;
@@ -107,7 +123,8 @@ bus::ListTrash::Reply answer(const MasterState& state, const bus::ListTrash& ask
     bus::ListTrash::Item shown{
         .item = item.inode, .path = item.path, .type = inode.type, .removed_ms = item.removed, .until_ms = item.until};
     const bool file = inode.type != FileType::directory;
-    const Usage below = file ? Usage{.files = 1, .bytes = inode.bytes()} : names.usage(item.inode);
+    const Usage below =
+        file ? Usage{.files = 1, .bytes = state.size_of(names.resolve(item.inode))} : names.usage(item.inode);
     shown.files = below.files;
     shown.directories = below.directories + !file;
     shown.bytes = below.bytes;

@@ -145,11 +145,11 @@ class Comparison {
                                            : CompareTrees::Change::changed;
     if (left.value != 0) {
       difference.left = inode(left).type;
-      if (!is_directory(left)) difference.left_size = inode(left).bytes();
+      if (!is_directory(left)) difference.left_size = state_.size_of(state_.names().resolve(left));
     }
     if (right.value != 0) {
       difference.right = inode(right).type;
-      if (!is_directory(right)) difference.right_size = inode(right).bytes();
+      if (!is_directory(right)) difference.right_size = state_.size_of(state_.names().resolve(right));
     }
     reply_.differences.push_back(std::move(difference));
   }
@@ -183,7 +183,7 @@ bus::ListSnapshots::Reply answer(const MasterState& state, const bus::ListSnapsh
     one.locked = origin.locked;
     one.type = inode.type;
     const bool file = inode.type != FileType::directory;
-    const Usage below = file ? Usage{.files = 1, .bytes = inode.bytes()} : names.usage(head);
+    const Usage below = file ? Usage{.files = 1, .bytes = state.size_of(head)} : names.usage(head);
     one.files = below.files;
     one.directories = below.directories + (file ? 0 : 1);
     one.bytes = below.bytes;

@@ -219,14 +219,33 @@ TEST_F(ExpiryTest, ADatabaseIsAsOldAsItsNewestFile) {
   EXPECT_EQ(expire(), 2U);
 }
 
-TEST_F(ExpiryTest, ASparseFileThatIsLongerThanTheLimitGoesFirstIfTheTreeIsTooLarge) {
+TEST_F(ExpiryTest, OnlyTheConfirmedBytesOfADoubtfulFileCount) {
   store("/top/clip");
-  run(SetSizeOp{.inode = store("/top/sparse"), .size = 16 * state.chunk_size(), .complete = true});
-  run(SetExpiryOp{"/top", 0, 2 * state.chunk_size()});
-  EXPECT_EQ(expire(), 0U);
-  run(SetExpiryOp{"/top", 0, state.chunk_size()});
-  EXPECT_EQ(expire(), 1U);
+  const InodeId image = store("/top/image");
+  run(SetSizeOp{.inode = image, .size = 16 * state.chunk_size(), .complete = true});
+  run(SetExpiryOp{"/top", 0, 1 << 20});
+  DoubtfulFiles doubts;
+  doubts.note(state, image);
+  EXPECT_TRUE(scan().plan(time, doubts).files.empty());
+  ASSERT_EQ(doubts.take_due(state, clock.now()), std::vector{image});
+  doubts.note_measured(state, image, 1000, false, clock.now());
+  EXPECT_TRUE(scan().plan(time, doubts).files.empty()) << "a server has not answered";
+  ASSERT_EQ(doubts.take_due(state, clock.now() + 1min), std::vector{image});
+  doubts.note_measured(state, image, state.chunk_size(), true, clock.now());
+  EXPECT_EQ(run(scan().plan(time, doubts)).files, 1U);
   EXPECT_TRUE(exists("/top/clip"));
+}
+
+TEST_F(ExpiryTest, ASparseFileIsNotTooLargeByItsLength) {
+  store("/top/clip");
+  const InodeId image = store("/top/image");
+  run(SetSizeOp{.inode = image, .size = 16 * state.chunk_size(), .complete = true});
+  run(NoteHolesOp{{{ChunkHandle{image.value}, 1000}}, {image}});
+  run(SetExpiryOp{"/top", 0, 1100});
+  EXPECT_EQ(expire(), 0U);
+  run(SetExpiryOp{"/top", 0, 1099});
+  EXPECT_EQ(expire(), 1U);
+  EXPECT_TRUE(exists("/top/image"));
 }
 
 TEST_F(ExpiryTest, ADatabaseNeverOutlivesItsJournal) {

@@ -405,7 +405,7 @@ TEST_F(MountStepsTest, TheSizeLeavesOutGapsEvenAfterTheyExpire) {
   EXPECT_EQ(record(log).size, 1800u);
   ASSERT_TRUE(run(TrimHeadOp{log, 1}).ok());
   EXPECT_EQ(record(log).size, 1800u);
-  EXPECT_THAT(list_gaps(state, log).value(), ElementsAre(1600, 2600));
+  EXPECT_THAT(state.names().gaps().of(log).gaps_from(0, 10), ElementsAre(1600, 2600));
   run(SetSizeOp{log, 2800});
   EXPECT_EQ(record(log).size, 1800u) << "the end is inside a gap";
 }

@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "client_cli/client/record_writer.h"
+
 namespace gfs::sim::mounts {
 
 namespace {
@@ -38,6 +40,10 @@ Task<> SharedLog::client_round() {
   co_await appender->sync();
   mark_synced(written);
   co_await appender->close();
+  if (random_.chance(0.7)) co_return;
+  client::RecordWriter stranger(co_await scene_.client().open_appender(in_cluster(kPath)));
+  if (co_await stranger.append("a framed record").outcome())
+    scene_.found("append", "the log has taken a framed record");
 }
 
 Task<> SharedLog::check_from_outside() {

@@ -1,6 +1,7 @@
 // SharedLog: a file to which all mounts and the ordinary client append (checker `append`).
 //
 // Each record must be whole, appear once and in its writer's order, and be present if it was synced before the open.
+// These appends are raw, so the log must refuse a framed record.
 #pragma once
 
 #include "tests/sim/mount/mount_process.h"

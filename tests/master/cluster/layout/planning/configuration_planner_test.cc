@@ -70,9 +70,9 @@ struct Given {
 struct Row {
   std::string name, members, learners, expected;
   Given given;
-};
 
-void PrintTo(const Row& row, std::ostream* out) { *out << row.name; }
+  friend void PrintTo(const Row& row, std::ostream* out) { *out << row.name; }
+};
 
 class Planning : public testing::TestWithParam<Row> {};
 

@@ -30,9 +30,9 @@ struct Row {
   std::string name;
   std::vector<Reported> reports;
   std::string actions;  // after each: 'm'ove the primaryship, or 'r'emove the member
-};
 
-void PrintTo(const Row& row, std::ostream* out) { *out << row.name; }
+  friend void PrintTo(const Row& row, std::ostream* out) { *out << row.name; }
+};
 
 class Weighing : public testing::TestWithParam<Row> {};
 

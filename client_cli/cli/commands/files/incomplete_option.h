@@ -1,0 +1,15 @@
+// The option --incomplete of the commands that read whole files.
+#pragma once
+
+#include "client_cli/cli/commands/commands.h"
+#include "client_cli/client/whole/version_rules.h"
+
+namespace gfs::cli {
+
+inline constexpr Option kIncompleteOption{0, "incomplete", "", "also read half-written files, as they are"};
+
+inline client::Accept accept_of(const Arguments& arguments) {
+  return arguments.has("incomplete") ? client::Accept::any : client::Accept::growing;
+}
+
+}  // namespace gfs::cli

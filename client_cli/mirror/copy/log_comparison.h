@@ -1,0 +1,21 @@
+// Compares a log with its copy.
+#pragma once
+
+#include "client_cli/mirror/state/names.h"
+
+namespace gfs::mirror {
+
+using Positions = ClusterFile::Positions;
+
+// Returns how a log must be opened to be copied to this target, or compared with its copy there. A cluster's copy has the
+// chunks of its log, so the two have the same addresses even if the copy has missed some bytes.
+Positions positions_in(const Target& target);
+
+// Returns the start of the last bytes before `end`, within their chunk.
+std::uint64_t tail_start(const ClusterFile& log, std::uint64_t end);
+inline constexpr std::uint64_t kLogTail = 4096;
+
+// Whether the target's file `name` is a beginning of the log. Only both ends are compared, unless `thorough`.
+Task<bool> is_start_of(Target& target, std::string name, ClusterFile& log, bool thorough);
+
+}  // namespace gfs::mirror

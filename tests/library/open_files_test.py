@@ -1,0 +1,198 @@
+"""Append mode beside other writers, and files that a program never closes. javascript_test.py covers JavaScript."""
+
+import asyncio
+import io
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+from source_package import SOURCE, Cluster, gfs, main
+
+from gfs.filesystem import GfsFileSystem
+from harness import SLOW
+
+PRELUDE = """import asyncio, gfs, logging, os, signal, sys, threading
+path, client = sys.argv[1], gfs.Client(timeout=float(sys.argv[2]))
+def through_fsspec(mode):
+    from gfs.filesystem import GfsFileSystem
+    return GfsFileSystem().open(path, mode)
+async def through_asyncio():
+    await (await gfs.AsyncClient().open(path, "wb")).write(b"new")
+"""
+WAYS_TO_LEAVE = {
+    "global": 'file = client.open(path, "w"); file.write("new")',
+    "temporary": 'client.open(path, "wb").write(b"new")',
+    "logging": 'logging.StreamHandler.terminator = ""; logging.basicConfig(stream=client.open(path, "w"), '
+               'format="%(message)s"); logging.error("new")',
+    "asyncio": "asyncio.run(through_asyncio())",
+    "fsspec": 'through_fsspec("w").write("new")',
+}
+
+
+def setUpModule():
+    global cluster, client
+    cluster = Cluster().format_and_start()
+    unittest.addModuleCleanup(cluster.close)
+    os.environ["GFS_MASTER"] = cluster.address
+    client = gfs.Client()
+
+
+def signal_servers(number):
+    for server in cluster.chunkservers:
+        server.process.send_signal(number)
+
+
+class WithPath(unittest.TestCase):
+
+    def setUp(self):
+        self.path = "/" + self.id().rsplit(".", 1)[1]
+        self.addCleanup(signal_servers, signal.SIGCONT)
+
+
+class AppendMode(WithPath):
+
+    def test_writers_lose_no_line(self):
+        async def write_line(line):
+            async with gfs.AsyncClient() as other, other.open(self.path, "ab") as file:
+                cluster.cli("append", self.path, stdin=b"shell\n")
+                await file.write(line)
+
+        with client.open(self.path, "a+", buffering=1) as one, gfs.Client().open(self.path, "ab", 0) as two:
+            for _ in range(2):
+                one.write("one\n")
+                two.write(b"two\n")
+                asyncio.run(write_line(b"three\n"))
+            self.assertEqual((one.seek(0), one.read()), (0, "one\ntwo\nshell\nthree\n" * 2))
+            one.truncate(0)
+            two.write(b"again")
+            self.assertEqual((two.tell(), client.read(self.path)), (5, b"again"))
+
+    def test_a_write_may_exceed_one_append(self):
+        data = os.urandom(17 << 20)
+        with client.open(self.path, "ab") as file:
+            file.write(data)
+        self.assertTrue(client.read(self.path) == data)
+
+    def test_a_buffer_is_stored_once_after_errors_and_interrupts(self):
+        with gfs.Client(timeout=2 * SLOW).open(self.path, "a") as file:
+            print("one", file=file, flush=True)
+            signal_servers(signal.SIGSTOP)
+            self.assertRaises(gfs.Error, print, "two", file=file, flush=True)
+            threading.Timer(0.2, os.kill, (os.getpid(), signal.SIGINT)).start()
+            self.assertRaises(KeyboardInterrupt, print, "three", file=file, flush=True)
+            signal_servers(signal.SIGCONT)
+            print("four", file=file)
+        self.assertEqual(client.read(self.path), b"one\ntwo\nthree\nfour\n")
+
+    def test_a_copy_of_a_busy_log_ends(self):
+        with client.open(self.path, "ab", 0) as log:
+            log.write(b"line")
+            self.assertEqual(client.get(self.path, log), 4)
+
+    def test_a_file_takes_one_kind(self):
+        client.append(self.path, b"job")
+        with self.assertRaisesRegex(gfs.InvalidArgument, "holds records"), client.open(self.path, "a") as file:
+            file.write("line")
+        for command in ["append"], ["rappend", "--raw"]:
+            done = cluster.cli(*command, self.path, stdin=b"line\n", check=False)
+            self.assertEqual((done.returncode, b"holds records" in done.stderr), (2, True))
+        self.assertEqual(client.stat(self.path).size, 19)
+        client.create_snapshot(self.path, self.path + "-clone")
+        client.truncate(self.path + "-clone", 0)
+        self.assertEqual(cluster.cli("append", self.path + "-clone", stdin=b"line", check=False).returncode, 2)
+
+    def test_another_client_can_store_the_result_of_a_job(self):
+        client.append(self.path, b"job")
+        other, results = gfs.Client(), self.path + "-results"
+        with client.consume(self.path, "workers") as jobs:
+            job = next(jobs)
+            self.assertRaisesRegex(gfs.InvalidArgument, "since", other.append, results, b"", writer=job.job, sequence=1)
+            self.assertEqual(other.append(results, b"result", writer=job.job, sequence=1, since=job.since), 0)
+            self.assertEqual(client.append(results, b"result", writer=job.job, sequence=1), 0)
+
+
+class LeftOpen(WithPath):
+
+    def outcome(self, *command):
+        """Returns the status and the file's content. The messages are in self.errors."""
+        client.put(self.path, b"old")
+        done = subprocess.run(command, capture_output=True, text=True, timeout=120)
+        signal_servers(signal.SIGCONT)
+        self.errors = done.stderr
+        return done.returncode, client.read(self.path)
+
+    def python(self, *lines, timeout=30):
+        return self.outcome(sys.executable, "-c", PRELUDE + "\n".join(lines), self.path, str(timeout))
+
+    def test_the_status_decides(self):
+        for way, program in WAYS_TO_LEAVE.items():
+            with self.subTest(way):
+                self.assertEqual(self.python(program), (0, b"new"), self.errors)
+                self.assertEqual(self.python(program, "1 / 0" if way == "global" else "sys.exit(3)"),
+                                 (1 if way == "global" else 3, b"old"), self.errors)
+                self.assertIn(f"{self.path} was left open, and was not stored", self.errors)
+
+    def test_c_and_cplusplus(self):
+        program = Path(self.enterContext(tempfile.TemporaryDirectory()), "left_open")
+        library = Path(os.environ["GFS_LIBRARY"]).resolve()
+        subprocess.run(["c++", "-std=c++17", Path(__file__).with_name("left_open.cc"), "-o", program,
+                        f"-I{SOURCE}/client_cli/c", library, f"-Wl,-rpath,{library.parent}"], check=True)
+        for how, status, content in (("HANDLE", 0, b"new"), ("HANDLE", 3, b"old"), ("OBJECT", 0, b"new"),
+                                     ("OBJECT", 3, b"old"), ("EXCEPTION", 0, b"old")):
+            with self.subTest(how, status=status):
+                self.assertEqual(self.outcome(program, self.path, how, str(status)), (status, content), self.errors)
+
+    def test_a_lost_file_appears_at_once_if_it_replaces_nothing(self):
+        client.open(self.path, "w").write("new")
+        self.assertEqual(client.read(self.path), b"new")
+
+    def test_a_wrapper_that_dies_leaves_the_decision_to_the_program(self):
+        for open_file in client.open, GfsFileSystem().open:
+            client.put(self.path, b"old")
+            with self.assertRaises(ZeroDivisionError), open_file(self.path, "wb") as file:
+                io.TextIOWrapper(file).write("half")
+                1 / 0
+            self.assertEqual(client.read(self.path), b"old")
+            with open_file(self.path, "wb") as file:
+                io.TextIOWrapper(file).write("block")
+            self.assertEqual(client.read(self.path), b"block")
+            file = open_file(self.path, "wb")
+            io.TextIOWrapper(file).write("closed")
+            file.close()
+            self.assertEqual(client.read(self.path), b"closed")
+
+    def test_the_newest_content_stays(self):
+        self.assertEqual(self.python('for text in "123": client.open(path, "w").write(text)'), (0, b"3"))
+        self.assertEqual(self.errors.count("RuntimeWarning"), 1, self.errors)
+        self.assertEqual(self.python(WAYS_TO_LEAVE["global"], 'client.put(path, b"newer")'), (0, b"newer"))
+
+    def test_an_unfinished_block_replaces_nothing(self):
+        self.assertEqual(self.python('def write():', '    with client.open(path, "wb", 0) as file:',
+                                     '        file.write(b"half"); written.set(); threading.Event().wait()',
+                                     'written = threading.Event()',
+                                     'threading.Thread(target=write, daemon=True).start(); written.wait()'),
+                         (0, b"old"))
+        self.assertIn("it may be incomplete", self.errors)
+        self.assertEqual(self.python('with client.open(path, "w") as file: file.write("x"); sys.exit()'), (0, b"old"))
+        self.assertIn("exits inside its `with` block", self.errors)
+
+    def test_the_exit_of_a_child_stores_nothing(self):
+        self.assertEqual(self.python(WAYS_TO_LEAVE["global"], "file.flush()", "if not os.fork(): sys.exit(0)",
+                                     "os.wait(); sys.exit(3)"), (3, b"old"))
+
+    def test_a_file_that_cannot_be_stored_fails_the_program(self):
+        stop = "; ".join(f"os.kill({server.process.pid}, signal.SIGSTOP)" for server in cluster.chunkservers)
+        self.assertEqual(self.python(WAYS_TO_LEAVE["global"], stop, timeout=SLOW)[0], 1)
+        self.assertIn("was not stored", self.errors)
+        client.append(self.path + "-queue", b"job")
+        self.assertEqual(self.python('file = client.open(path + "-queue", "a"); file.write("line")')[0], 1)
+        self.assertIn("holds records", self.errors)
+
+
+if __name__ == "__main__":
+    main()
