@@ -21,7 +21,6 @@ struct AttributeChange {
 
 // `owner`: of inodes that have none.
 Status status_of(NodeId node, const bus::InodeRecord& record, User owner, Duration valid);
-// The S_IF bits.
 // The bytes at the start of a file that a mount leaves out. A log in a snapshot shows only its retained part. Any other log
 // cannot, because the kernel has one size for all descriptors, and retention would shift those that are open.
 inline std::uint64_t hidden_bytes(const bus::InodeRecord& record) { return record.read_only ? record.begin : 0; }
@@ -29,6 +28,7 @@ inline std::uint64_t without_hidden(std::uint64_t bytes, const bus::InodeRecord&
   return bytes > hidden_bytes(record) ? bytes - hidden_bytes(record) : 0;
 }
 
+// The S_IF bits.
 std::uint32_t file_type_of(const bus::InodeRecord& record);
 // The bits of a mode with which execve() changes the user or the group.
 std::uint32_t set_id_bits(std::uint32_t mode);

@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "bus/messages/client/group.h"
+#include "client_cli/client/record_format.h"
 #include "tests/sim_checkers/mount_fixture.h"
 
 namespace gfs::sim::mounts {
@@ -114,7 +115,21 @@ TEST_F(MountCosts, CreatingALog) {
 
 TEST_F(MountCosts, TheFirstAppendToAPackedFile) {
   for (int i = 0; i < 4 * kRepeats; ++i) ASSERT_TRUE(world.run(store(std::to_string(i), 10), 60s));
-  EXPECT_EQ(costs_of([this](int round) { return add_line(std::to_string(round)); }), "syncs 12, round trips 20");
+  EXPECT_EQ(costs_of([this](int round) { return add_line(std::to_string(round)); }), "syncs 12, round trips 18");
+}
+
+// The mount saves round trips by reading the start of a packed file itself.
+TEST_F(MountCosts, APackedCopyOfRecordsStillRefusesALine) {
+  const auto copy = [this]() -> Task<> {
+    const OpenFile made = co_await calls().open("copy", Access::create_new);
+    co_await made->write(0, client::framed("a job"));
+    co_await made->close();
+  };
+  ASSERT_TRUE(world.run(copy(), 60s));
+  file = world.run(calls().open("copy", Access::write), 60s).value();
+  const Result<> appended = world.run(file->append("a line\n"), 60s);
+  ASSERT_FALSE(appended);
+  EXPECT_EQ(appended.error().code, Code::invalid_argument);
 }
 
 TEST_F(MountCosts, ASmallFileAfterItsPackWasClosed) {
@@ -122,7 +137,7 @@ TEST_F(MountCosts, ASmallFileAfterItsPackWasClosed) {
     co_await store(std::to_string(round), 10);
     co_await add_line(std::to_string(round));
   };
-  EXPECT_EQ(costs_of(both), "syncs 18, round trips 35");
+  EXPECT_EQ(costs_of(both), "syncs 18, round trips 33");
 }
 
 // The writes and syncs of SQLite for a new database, 20 commits, and the checkpoint when it is closed.

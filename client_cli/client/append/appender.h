@@ -69,6 +69,8 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   void rule_out_replays() { may_replay_ = false; }
   // Says that a sync will follow the record with this sequence, so that its request can carry the sync.
   void expect_sync_after(std::uint64_t sequence) { sync_after_ = sequence; }
+  // Gives the kRecordHeader bytes with which a file without a kind begins, so that the next request need not read them.
+  void note_first_bytes(std::string_view bytes);
   Task<> sync();
   UnsyncedWrites& unsynced() const { return *unsynced_; }
   AppendKind kind() const { return kind_; }
@@ -138,6 +140,7 @@ class FileAppender final : public std::enable_shared_from_this<FileAppender> {
   std::int64_t asked_ms_;
   std::uint64_t next_sequence_;
   std::uint64_t sync_after_ = 0;
+  bus::LocateForAppend::FirstBytes first_bytes_ = bus::LocateForAppend::FirstBytes::unexamined;
   AppendQueue queue_;
   Pace pace_{Pace::For::writes, context_.settings.window, context_.windows};
   std::deque<std::uint64_t> offsets_;             // append_at(): of the records in the queue

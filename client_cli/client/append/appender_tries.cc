@@ -15,6 +15,13 @@ namespace {
 
 constexpr Duration kLookAfter = 1s;  // between two questions to the master about a primary that has not answered
 
+bus::LocateForAppend::FirstBytes classify(std::string_view bytes) {
+  using enum bus::LocateForAppend::FirstBytes;
+  if (bytes.find_first_not_of('\0') == std::string_view::npos) return nothing;
+  const bool is_frame = bytes.size() == kRecordHeader && record_at(bytes).what != RecordFound::What::nothing;
+  return is_frame ? record : other;
+}
+
 }  // namespace
 
 Task<FileAppender::Landed> FileAppender::tries(std::shared_ptr<Flight> flight) {
@@ -207,7 +214,7 @@ Task<> FileAppender::locate_next(std::shared_ptr<Flight> flight) {
 
 Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(ChunkVersion failed, ServerId unreachable,
                                                                             Instant deadline) {
-  auto first_bytes = bus::LocateForAppend::FirstBytes::unexamined;
+  auto first_bytes = std::exchange(first_bytes_, bus::LocateForAppend::FirstBytes::unexamined);
   while (true) {
     bool fresh = target_ && context_.executor.now() - target_->since < context_.layouts.age_of(target_->layout);
     if (fresh && version_of(target_->layout) > failed) co_return target_;
@@ -249,15 +256,14 @@ Task<std::shared_ptr<const FileAppender::Target>> FileAppender::locate_last(Chun
 
 // A chunk that is lost or has expired meanwhile must not stop the appends to the end of the file.
 Task<bus::LocateForAppend::FirstBytes> FileAppender::examine(std::uint32_t index, Instant deadline) {
-  using enum bus::LocateForAppend::FirstBytes;
   const ChunkAt at{info_.inode, index, info_.path};
   writer_.reader().forget(at);
   Result<ReadResult> read = co_await writer_.reader().read_committed(at, 0, kRecordHeader, deadline).outcome();
   if (!read && is_temporary(read.error().code)) co_await fail(std::move(read));
-  const std::string_view bytes = read ? read->bytes.view() : std::string_view();
-  if (bytes.find_first_not_of('\0') == std::string_view::npos) co_return nothing;
-  co_return bytes.size() == kRecordHeader&& record_at(bytes).what != RecordFound::What::nothing ? record : other;
+  co_return classify(read ? read->bytes.view() : std::string_view());
 }
+
+void FileAppender::note_first_bytes(std::string_view bytes) { first_bytes_ = classify(bytes); }
 
 Task<> FileAppender::push_parts(std::shared_ptr<Flight> flight) {
   const AppendBatch& batch = flight->batch;

@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/probe.h"
+#include "client_cli/client/record_format.h"
 
 namespace gfs::mount {
 
@@ -21,6 +22,12 @@ Task<> AppendStream::check_kind() {
   const InodeRecord& record = view_.record();
   const bool takes_any = record.append_kind == bus::AppendKind::unknown && record.chunks == 0;
   if (is_raw_ || takes_any || record.append_kind == bus::AppendKind::raw) co_return;
+  if (record.append_kind == bus::AppendKind::unknown && record.pack.value != 0) {
+    // The view has the layout already, which saves two requests to the master.
+    co_await view_.update();
+    const Bytes first = co_await view_.read(0, std::min<std::uint64_t>(view_.size(), client::kRecordHeader));
+    appender().note_first_bytes(first.view());
+  }
   Result<std::int64_t> located = co_await locate().outcome();
   if (located) co_return;
   if (located.error().code == Code::invalid_argument) log::warn("append_refused", {{"why", located.error().message}});
@@ -81,15 +88,19 @@ void AppendStream::pump() {
   });
 }
 
-Task<std::int64_t> AppendStream::locate() {
+client::FileAppender& AppendStream::appender() {
   Connection& connection = services_.connection;
   if (!appender_) {
     const client::AppendOptions options{.client = services_.writer};
     appender_ = std::make_shared<client::FileAppender>(connection.context, connection.writer, view_.info(), options);
     appender_->rule_out_replays();
   }
-  const auto attempt = [appender = appender_] { return appender->now_ms(); };
-  const std::int64_t now_ms = co_await connection.persist<std::int64_t>(attempt);
+  return *appender_;
+}
+
+Task<std::int64_t> AppendStream::locate() {
+  const auto attempt = [kept = appender().shared_from_this()] { return kept->now_ms(); };
+  const std::int64_t now_ms = co_await services_.connection.persist<std::int64_t>(attempt);
   is_raw_ = true;
   co_return now_ms;
 }

@@ -51,6 +51,7 @@ class AppendStream {
  private:
   // Starts the next record if it is due.
   void pump();
+  client::FileAppender& appender();
   // Locates the end of the file, and returns the master's time.
   Task<std::int64_t> locate();
   Task<> send(Bytes record);
