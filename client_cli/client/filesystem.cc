@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/encoding/packing.h"
+#include "base/mutant.h"
 #include "client_cli/client/cluster/links.h"
 #include "client_cli/client/cluster/long_poll.h"
 #include "client_cli/client/cluster/trees.h"
@@ -412,7 +413,7 @@ Task<FileInfo> Filesystem::set_replicas(std::string path, std::uint32_t replicas
 }
 
 Task<FileInfo> Filesystem::truncate(std::string path, std::uint64_t size) {
-  bus::Truncate ask{.path = path, .size = size, .gapless = true};
+  bus::Truncate ask{.path = path, .size = size, .gapless = !MUTANT("truncate_takes_address")};
   FileInfo info =
       co_await change_path(parts_->context.master, std::move(ask), "truncate " + path, parts_->context.deadline());
   parts_->context.layouts.drop_file(info.inode);

@@ -27,6 +27,12 @@ void packing(Plan& plan) {
   plan.think = 50ms;
 }
 
+// Each client mostly changes files of its own.
+void truncating(Plan& plan) {
+  hard(plan);
+  plan.truncates = 100;
+}
+
 // No replica can move to another rack, so only the bug can make a member leave.
 void one_server_per_rack(Plan& plan) { plan.racks = plan.chunkservers; }
 
@@ -330,6 +336,7 @@ const std::vector<Mutant>& mutants() {
        listening},
       {"retry_with_new_id", kClient, "a repeated request gets a new id", "I08", kRepeats},
       {"append_returns_address", kClient, "the offset of an append counts the gaps before it", "-", kLate, crowded},
+      {"truncate_takes_address", kClient, "a truncation counts the gaps before the new end", "-", {"loss"}, truncating},
       {"quorum_acknowledges", kServer, "the primary answers when one secondary has the bytes", "I08", kCrashes,
        restless},
       {"order_ignored", kServer, "an append is executed before earlier ones of its writer", "I14", kLate, crowded},

@@ -123,6 +123,8 @@ void AppendWork::ended(const RecordName& name, const Result<client::Appended>& r
   Fate fate = Fate::ok;
   if (!result) fate = result.error().outcome() == Outcome::may_have_happened ? Fate::unknown : Fate::failed;
   if (result && result->expired) fate = Fate::unknown;  // a snapshot may still have it, at an offset that is not known
+  if (result && result->expired && (shared_.plan.append_kept == 0 || !result->repeat))
+    shared_.history.found("append", name.text() + " cannot have expired");
   if (fate == Fate::ok) acknowledged_[name] = result->offset;
   if (result && result->repeat) ++shared_.appends.repeats;
   if (result && keeps_id() && result->request.sequence != name.number) {

@@ -58,12 +58,13 @@ Task<> TruncateWork::one_file() {
   std::vector<std::pair<std::string, Model>> files{{path, {}}};
   for (std::uint64_t left = choices_.between(3, 12); left > 0 && !shared_.stopping; --left) {
     auto& [name, model] = files[choices_.below(files.size())];
-    const std::uint64_t kind = choices_.below(12);
+    const std::uint64_t kind = choices_.below(13);
     if (kind < 4) co_await write(name, &model);
-    if (kind >= 4 && kind < 7) co_await truncate(name, &model);
+    if (kind >= 4 && kind < 7) co_await truncate(name, &model, any_size(model));
+    if (kind == 12) co_await leave_gap(name, &model);
     if (shared_.history.last_loss >= began) co_return;
     if (kind >= 7 && kind < 10) co_await look(name, &model);
-    if (kind >= 10 && shared_.plan.snapshots > 0 && files.size() < kFilesMax) {
+    if (kind >= 10 && kind < 12 && shared_.plan.snapshots > 0 && files.size() < kFilesMax) {
       std::string copy = fmt::format("{}c{}", path, files.size());
       (void)co_await filesystem_.create_snapshot(name, copy);
       Model same = model;
@@ -71,7 +72,7 @@ Task<> TruncateWork::one_file() {
     }
   }
   if (auto& [name, model] = files.front(); !shared_.stopping && choices_.chance(0.3)) {
-    co_await append(name, &model);
+    co_await append(name, &model, choices_.between(1, 100));
   }
   for (const auto& [name, model] : files) {
     if (shared_.history.last_loss >= began) co_return;
@@ -88,6 +89,12 @@ std::uint64_t TruncateWork::any_offset() {
   return chunk - kAround + choices_.below(2 * kAround);
 }
 
+// More often shorter than longer, and often exactly at a border.
+std::uint64_t TruncateWork::any_size(const Model& model) {
+  const std::uint64_t size = choices_.chance(0.3) ? any_offset() : choices_.below(model.size + 1);
+  return choices_.chance(0.3) ? size / shared_.plan.chunk_size * shared_.plan.chunk_size : size;
+}
+
 Task<> TruncateWork::write(std::string path, Model* model) {
   const std::uint64_t offset = any_offset();
   std::string bytes(choices_.between(1, choices_.chance(0.5) ? 100 : 16 << 10), '\0');
@@ -98,10 +105,7 @@ Task<> TruncateWork::write(std::string path, Model* model) {
   model->write(offset, bytes);
 }
 
-Task<> TruncateWork::truncate(std::string path, Model* model) {
-  // More often shorter than longer, and often exactly at a border.
-  std::uint64_t to = choices_.chance(0.3) ? any_offset() : choices_.below(model->size + 1);
-  if (choices_.chance(0.3)) to = to / shared_.plan.chunk_size * shared_.plan.chunk_size;
+Task<> TruncateWork::truncate(std::string path, Model* model, std::uint64_t to) {
   client::FileInfo info = co_await filesystem_.truncate(path, to);
   model->truncate(to);
   if (info.size != to) {
@@ -109,9 +113,17 @@ Task<> TruncateWork::truncate(std::string path, Model* model) {
   }
 }
 
-Task<> TruncateWork::append(std::string path, Model* model) {
+Task<> TruncateWork::leave_gap(std::string path, Model* model) {
   const Instant began = world_.now();
-  const std::string record(choices_.between(1, 100), 'r');
+  const std::uint64_t gap = choices_.between(1, kAround / 2);
+  co_await truncate(path, model, shared_.plan.chunk_size - gap);
+  if (shared_.history.last_loss >= began) co_return;
+  co_await append(path, model, gap + choices_.between(1, 100));
+}
+
+Task<> TruncateWork::append(std::string path, Model* model, std::uint64_t size) {
+  const Instant began = world_.now();
+  const std::string record(size, 'r');
   const std::shared_ptr<client::Appender> appender = co_await filesystem_.open_appender(path);
   const client::Appended appended = co_await appender->append(Bytes::of(record));
   co_await appender->close();

@@ -1,9 +1,9 @@
 // TruncateWork: a client writes, truncates, extends and reads files of its own, so that every byte of them is known.
 //
 // The writes are near the border of the first two chunks and at the beginnings of later chunks, so that a truncation
-// removes whole chunks. Snapshots of these files, which share their chunks, get the same treatment. Finally, some
-// files get records, which must arrive at their end. After a failed operation, or when all machines lose power, the
-// client abandons the file.
+// removes whole chunks. Snapshots of these files, which share their chunks, get the same treatment. Some files get
+// records, which must arrive at their end. A record may leave a gap, which no later step must notice. After a failed
+// operation, or when all machines lose power, the client abandons the file.
 //
 // Owned by a Client. One thread.
 #pragma once
@@ -35,10 +35,13 @@ class TruncateWork {
   };
 
   Task<> write(std::string path, Model* model);
-  Task<> truncate(std::string path, Model* model);
-  Task<> append(std::string path, Model* model);
+  Task<> truncate(std::string path, Model* model, std::uint64_t to);
+  Task<> append(std::string path, Model* model, std::uint64_t size);
+  // Appends a record that does not fit into the first chunk.
+  Task<> leave_gap(std::string path, Model* model);
   Task<> look(std::string path, const Model* model);
   std::uint64_t any_offset();
+  std::uint64_t any_size(const Model& model);
 
   SimExecutor& world_;
   Shared& shared_;
