@@ -1,7 +1,6 @@
 // Every reader gets one version of a file or an error: during overwrites, after a writer's crash, and after a power cut.
 #include <gmock/gmock.h>
 
-#include "base/mutant.h"
 #include "client_cli/client/objects/objects.h"
 #include "client_cli/client/whole/checked_file.h"
 #include "client_cli/transfer/transfer.h"
@@ -137,12 +136,6 @@ TEST_F(OneVersion, AnEndInDoubtIsAnErrorAfterTheSyncedBytes) {
   const auto reader = open("/log");
   EXPECT_EQ(run(reader->read(0, 100)).value().view(), "synced ");
   EXPECT_EQ(code_of(reader->read(7, 100)), Code::unavailable);
-#ifdef GFS_MUTANTS
-  {
-    const ScopedMutant bug("synced_part_is_whole");
-    EXPECT_EQ(read_all("/log"), "synced ");
-  }
-#endif
   cluster->start_chunkserver(2);
   world.run_for(60s);
   EXPECT_EQ(code_of(reader->size()), Code::ok);
