@@ -117,11 +117,12 @@ TEST_F(Following, SeesNewBytesAtOnceWithoutPolling) {
   EXPECT_LE(requests.size(), 4u) << "chunk.length, events.read, hello, and where the chunk is when that is 30 s old";
   std::string all = "first";
   for (int i = 0; i < 50; ++i) {
+    requests.clear();
     append("more");
     const Instant appended = world.now();
     all += "more";
     ASSERT_TRUE(sees(all, 10s));
-    EXPECT_LT(seen_at - appended, 30ms);
+    EXPECT_LT(seen_at - appended, 20ms) << "append " << i << ": " << testing::PrintToString(requests);
     world.run_for(100ms);
   }
 }
