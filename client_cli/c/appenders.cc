@@ -5,7 +5,6 @@
 
 #include "client_cli/client/append/appender.h"
 #include "client_cli/client/cluster/retry_policy.h"
-#include "client_cli/client/filesystem_parts.h"
 
 namespace gfs::c {
 
@@ -30,25 +29,20 @@ Task<std::shared_ptr<client::Appender>> Appenders::look_up(client::Filesystem& f
 
 Task<client::Appended> Appenders::append_as(client::Filesystem& filesystem, std::string path, RequestId id,
                                             std::int64_t since_ms, Bytes record) {
-  if (since_ms <= 0 && !filesystem.parts().context.jobs.can_date(id.client)) {
-    co_await fail(Code::invalid_argument,
-                  "append to {}: pass `since`, a time before the first attempt, or a late retry could be stored twice. "
-                  "Only the id of a job that this client is working on needs none",
-                  path);
-  }
   std::shared_ptr<Semaphore> turns = turns_[id.client].lock();
   if (!turns) {
     std::erase_if(turns_, [](const auto& one) { return one.second.expired(); });
     turns_[id.client] = turns = std::make_shared<Semaphore>(1);
   }
   const Semaphore::Held turn = co_await turns->take(1);
-  const client::AppendOptions options{.client = id.client, .kind = client::AppendKind::records};
+  const client::AppendOptions options{
+      .client = id.client, .repeats_to = id.sequence, .asked_ms = since_ms, .kind = client::AppendKind::records};
   std::shared_ptr<client::Appender> appender = co_await filesystem.open_appender(std::move(path), options);
   // An appender that was used before knows the last chunk.
   if (const auto kept = cached_.find({appender->info().inode, id.client}); kept != cached_.end())
     appender = kept->second.appender;
   keep(filesystem.executor(), id.client, appender);
-  static_cast<client::OpenAppender&>(*appender).expect_repeats(since_ms > 0 ? id.sequence : 0, since_ms);
+  static_cast<client::OpenAppender&>(*appender).expect_repeats(id.sequence, since_ms);
   co_return co_await appender->append_as(id.sequence, std::move(record));
 }
 

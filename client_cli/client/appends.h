@@ -34,8 +34,9 @@ struct AppendOptions {
   // this is nil, a new id is generated.
   ClientId client;
   // A previous run of this writer may have sent the records up to sequence `repeats_to` (0: none), but no later ones.
-  // It did not send them before `asked_ms`, a value of Appender::now_ms() from that run (0: unknown). A retry that is
-  // too old for the servers to remember fails with record_expired instead of being executed again.
+  // It did not send them before `asked_ms`, a value of Appender::now_ms() from that run. A retry that is too old for
+  // the servers to remember fails with record_expired instead of being executed again. The open fails without that time,
+  // unless `client` is the id of a job that this client is working on.
   std::uint64_t repeats_to = 0;
   std::int64_t asked_ms = 0;
   std::uint64_t next_sequence = 1;   // of the first record

@@ -162,6 +162,12 @@ Task<FileInfo> Filesystem::set_attributes(std::string path, bus::Attributes attr
 }
 
 Task<std::shared_ptr<Appender>> Filesystem::open_appender(std::string path, AppendOptions options) {
+  if (options.repeats_to > 0 && options.asked_ms <= 0 && !parts_->context.jobs.can_date(options.client)) {
+    co_await fail(Code::invalid_argument,
+                  "append to {}: pass `since`, a time before the first attempt, or a late retry could be stored twice. "
+                  "Only the id of a job that this client is working on needs none",
+                  path);
+  }
   co_await parts_->appends.make_room();
   MasterClient& master = parts_->context.master;
   Instant deadline = parts_->context.deadline();

@@ -15,6 +15,8 @@ using testing::HasSubstr;
 
 class CliAppend : public CliTest {};
 
+const std::string kSince = "1700000000000";
+
 std::string keys(const ordered_json& object) {
   std::string names;
   for (const auto& [name, value] : object.items()) names += (names.empty() ? "" : " ") + name;
@@ -34,7 +36,7 @@ TEST_F(CliAppend, AppendStoresBytesUnchangedAndPrintsTheOffset) {
 }
 
 TEST_F(CliAppend, ARepeatIsDoneOnceAndOtherContentIsAConflict) {
-  std::string id = "11111111-2222-3333-4444-777777777777:5";
+  std::string id = "11111111-2222-3333-4444-777777777777:" + kSince;
   for (bool dup : {false, true}) {
     ordered_json done = ordered_json::parse(ok({"--json", "append", remote("log"), "--req", id}, "once\n"));
     EXPECT_EQ(done["dup"], dup);
@@ -42,6 +44,19 @@ TEST_F(CliAppend, ARepeatIsDoneOnceAndOtherContentIsAConflict) {
   }
   EXPECT_EQ(gfs({"append", remote("log"), "--req", id}, "other\n").code, 4);
   EXPECT_EQ(ok({"cat", remote("log")}), "once\n");
+}
+
+// Without that time, a chunk that has forgotten the writer would store a retry again.
+TEST_F(CliAppend, ANamedAppendNeedsTheTimeOfItsFirstAttempt) {
+  const std::string client = "11111111-2222-3333-4444-666666666666";
+  for (const Said& said : {gfs({"rappend", remote("log"), "--client", client}, "one\n"),
+                           gfs({"append", remote("log"), "--req", client + ":1"}, "one\n")}) {
+    EXPECT_EQ(said.code, 2);
+    EXPECT_THAT(said.err, HasSubstr("a time before the first attempt"));
+  }
+  const std::string id = ordered_json::parse(ok({"--json", "append", remote("log")}, "one\n"))["req"];
+  EXPECT_EQ(ok({"append", remote("log"), "--req", id}, "one\n"), "0\n") << "the printed id contains that time";
+  EXPECT_EQ(ok({"cat", remote("log")}), "one\n");
 }
 
 TEST_F(CliAppend, RecordsAreWrittenAndReadBack) {
@@ -76,9 +91,9 @@ TEST_F(CliAppend, RappendSaysIfLinesAreNotWhatTheySeem) {
 TEST_F(CliAppend, AWriterWithAKeptIdMaySendItsInputAgain) {
   std::string client = "11111111-2222-3333-4444-888888888888";
   std::string input = "one\ntwo\n";
-  std::string offsets = ok({"rappend", remote("log"), "--client", client, "--first", "10"}, input);
-  EXPECT_EQ(ok({"rappend", remote("log"), "--client", client, "--first", "10"}, input), offsets);
-  ok({"rappend", remote("log"), "--client", client, "--first", "10"}, input + "three\n");
+  std::string offsets = ok({"rappend", remote("log"), "--client", client, "--first", "10", "--since", kSince}, input);
+  EXPECT_EQ(ok({"rappend", remote("log"), "--client", client, "--first", "10", "--since", kSince}, input), offsets);
+  ok({"rappend", remote("log"), "--client", client, "--first", "10", "--since", kSince}, input + "three\n");
   EXPECT_EQ(ok({"records", remote("log")}), "one\ntwo\nthree\n");
 }
 
@@ -94,7 +109,8 @@ TEST_F(CliAppend, RappendSaysWhereItStoppedAndHowToContinue) {
   std::string client = "11111111-2222-3333-4444-999999999999";
   std::string two = std::string("\0\0\0\x01", 4) + "a" + std::string("\0\0\0\x01", 4) + "b";
   std::string cut_off = two + std::string("\0\0\0\x09", 4) + "c";
-  Said said = gfs({"rappend", remote("log"), "--length-prefixed", "--client", client, "--first", "7"}, cut_off);
+  Said said = gfs(
+      {"rappend", remote("log"), "--length-prefixed", "--client", client, "--first", "7", "--since", kSince}, cut_off);
   EXPECT_EQ(said.code, 7) << said.err;
   EXPECT_EQ(said.out, "0\n17\n");
   EXPECT_THAT(said.err, HasSubstr("2 records are done"));
@@ -108,11 +124,11 @@ TEST_F(CliAppend, RappendSaysWhereItStoppedAndHowToContinue) {
   EXPECT_EQ(ok({"records", remote("log")}), "a\nb\nc\n");
   // The writer has passed this sequence, and the chunk does not remember it. So it may have been appended, and is
   // refused.
-  said = gfs({"rappend", remote("log"), "--client", client, "--first", "3"}, "old\n");
+  said = gfs({"rappend", remote("log"), "--client", client, "--first", "3", "--since", kSince}, "old\n");
   EXPECT_EQ(said.code, 1) << said.err;
   EXPECT_THAT(said.err, HasSubstr("0 records are done"));
-  EXPECT_THAT(said.err, HasSubstr("--first 4 and the input from record 2"));
-  said = gfs({"rappend", remote("log"), "--client", client, "--first", "9"}, "other\n");
+  EXPECT_THAT(said.err, HasSubstr("--first 3+K and the input from record 1+K"));
+  said = gfs({"rappend", remote("log"), "--client", client, "--first", "9", "--since", since}, "other\n");
   EXPECT_EQ(said.code, 4) << said.err;
 
   said = gfs({"rappend", remote("raw"), "--length-prefixed", "--raw"}, two + std::string(4, '\0') + two);

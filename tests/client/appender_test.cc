@@ -323,6 +323,14 @@ TEST_F(Appending, E13ARepeatCarriesTheTimeOfItsFirstTry) {
   EXPECT_GT(servers[0].appends.back().second.asked_ms, 17) << "records after the repeats are new";
 }
 
+// Otherwise a slow writer would be refused once the chunk has forgotten its previous record.
+TEST_F(Appending, RecordsAfterANewOneAreNoRepeats) {
+  auto log = appender({.client = ClientId::random(random), .repeats_to = 64, .asked_ms = 17});
+  ASSERT_TRUE(run(log->append(Bytes::of("one\n"))));
+  ASSERT_TRUE(run(log->append(Bytes::of("two\n"))));
+  EXPECT_GT(servers[0].appends.back().second.asked_ms, 17);
+}
+
 TEST_F(Appending, MovesToANewPrimaryAndReportsTheUnreachableOne) {
   auto log = appender();
   ASSERT_TRUE(run(log->append(Bytes::of("before"))));

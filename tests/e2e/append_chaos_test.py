@@ -43,6 +43,7 @@ class Appender(threading.Thread):
         self.cluster = cluster
         self.writer = writer
         self.client = str(uuid.uuid4())
+        self.since = str(int(time.time() * 1000))
         self.offsets = {}  # number -> acknowledged offset
         self.runs = 0
         self.error = None
@@ -61,7 +62,7 @@ class Appender(threading.Thread):
     def run_once(self, first):
         self.runs += 1
         command = self.cluster.command("--json", "rappend", FILE, "--length-prefixed", "--client", self.client,
-                                       "--first", str(first))
+                                       "--first", str(first), "--since", self.since)
         process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         feeder = threading.Thread(target=self.feed, args=(process.stdin, first))
         feeder.start()

@@ -118,7 +118,7 @@ void FileAppender::pump() {
     auto flight = std::make_shared<Flight>(Flight{.batch = std::move(batch), .attempts = Attempts(std::move(what))});
     flight->id = {client_, flight->batch.first};
     flight->asked_ms = context_.jobs.since_ms(client_);
-    if (kept_ && flight->batch.first <= repeats_to_) flight->asked_ms = asked_ms_;
+    if (kept_ && flight->batch.first <= repeats_to_ && asked_ms_ > 0) flight->asked_ms = asked_ms_;
     if (!offsets_.empty()) {
       flight->offset = offsets_.front();
       offsets_.pop_front();
@@ -202,6 +202,8 @@ void FileAppender::land(Flight& flight, Result<Landed> result) {
   flight.landed.tell();
   if (result) {
     landed_at_ = context_.executor.now();
+    // A chunk accepts a new record only if it has no later one of this writer, so those are new, too.
+    if (!result->reply.repeat) repeats_to_ = std::min(repeats_to_, flight.id.sequence);
     const std::uint32_t index = result->reply.index;
     if (flight.attempts.tries() == 0) usual_ += (context_.executor.now() - flight.started - usual_) / 8;
     const std::uint64_t address = index * context_.master.chunk_size() + result->reply.offset;

@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import time
 import uuid
 from pathlib import Path
 
@@ -67,7 +68,7 @@ class Links(ClusterTest):
         self.assertIn(b"set it again", self.cli("snapshot restore -f before /real").stderr)
 
     def test_a_replay_after_a_rollback_is_not_taken_for_a_retry(self):
-        append = f"rappend /real/records --client {uuid.uuid4()}"
+        append = f"rappend /real/records --client {uuid.uuid4()} --since {int(time.time() * 1000)}"
         self.cli("rappend /real/records", stdin=b"one\n")
         self.cli("snapshot create /real before")
         self.cli(append, stdin=b"two\n")
@@ -77,7 +78,7 @@ class Links(ClusterTest):
             self.cli("rappend /real/records", stdin=b"a longer record\n")
 
     def test_a_changed_result_of_a_file_job_is_a_duplicate_only_while_the_first_is_stored(self):
-        append = f"rappend /results --client {str(uuid.uuid4())[:-10]}f11e10b501"
+        append = f"rappend /results --client {str(uuid.uuid4())[:-10]}f11e10b501 --since {int(time.time() * 1000)}"
         start = (64 << 20) - 20  # the longer result would not fit into this chunk
         self.cli("touch /results")
         self.cli(f"truncate /results {start}")

@@ -9,6 +9,8 @@ namespace gfs::cli {
 namespace {
 
 constexpr std::size_t kRecordMax = 16 << 20;
+// The sequence of an append's request id is the master's time before the first attempt, so a retry needs only the id.
+constexpr std::uint64_t kEarliestTimeMs = 1'000'000'000'000;
 
 Result<std::string> whole(Session& session, const std::string& source) {
   Result<LocalSource> opened = source == "-"
@@ -41,15 +43,25 @@ Result<int> run_append(Session& session, const Arguments& arguments) {
   if (!bytes) return fail(std::move(bytes));
   RemoteLog log(session);
   client::AppendOptions options;
-  std::uint64_t sequence = 1;
   if (*request) {
     options.client = (*request)->client;
-    sequence = (*request)->sequence;
+    options.repeats_to = (*request)->sequence;
+    if (options.repeats_to >= kEarliestTimeMs) options.asked_ms = static_cast<std::int64_t>(options.repeats_to);
     session.keep_client();
   }
   if (bytes->empty()) return fail(Code::invalid_argument, "{} is empty: there is nothing to append", source);
   Result<> opened = log.open(*path, options);
+  if (!opened && opened.error().code == Code::invalid_argument && *request && options.asked_ms <= 0) {
+    return session.report("append", opened.error(),
+                          "the sequence in --req is that time, in ms since 1970; pass the id that gfs-cli has printed");
+  }
   if (!opened) return fail(std::move(opened));
+  std::uint64_t sequence = options.repeats_to;
+  if (!*request) {
+    Result<std::int64_t> now = log.now_ms();
+    if (!now) return fail(std::move(now));
+    sequence = static_cast<std::uint64_t>(*now);
+  }
   Result<client::Appended> done = log.append_as(sequence, Bytes::of(std::move(*bytes)));
   if (!done) return fail(std::move(done));
   if (out.json()) {

@@ -200,19 +200,22 @@ std::string advice(const Done& done, const Error& error, const client::AppendOpt
         "run `records` to see which records from record {} on are missing, and append only those with a new --client",
         next);
   }
-  if (error.code == Code::record_expired && sequence <= options.repeats_to) {
+  const bool is_dated = options.asked_ms > 0 && sequence <= options.repeats_to;
+  if (error.code == Code::record_expired && is_dated) {
     return fmt::format(
         "run `records` to count how many from record {} on are there (an earlier run appended them in order, without "
-        "gaps); if K are there, continue with --client {} --first {}+K and the input from record {}+K, without --since",
+        "gaps); if K are there, continue with --client {} --first {}+K and the input from record {}+K, with the "
+        "current "
+        "time as --since",
         next, options.client, sequence, next);
   }
   if (error.code == Code::record_expired) {
     return fmt::format(
         "run `records` to see whether record {} is there; then continue with --client {} --first {} and the "
-        "input from record {}",
+        "input from record {}, with the current time as --since",
         next, options.client, sequence + 1, next + 1);
   }
-  const std::optional<std::int64_t> since = sequence <= options.repeats_to ? options.asked_ms : done.since;
+  const std::optional<std::int64_t> since = is_dated ? options.asked_ms : done.since;
   return fmt::format("continue with --client {} --first {}{} and the input from record {}", options.client, sequence,
                      since ? fmt::format(" --since {}", *since) : "", next);
 }
@@ -251,12 +254,13 @@ Result<int> run_rappend(Session& session, const Arguments& arguments) {
   Result<std::uint64_t> first = arguments.number("first", 1, 1, UINT64_MAX / 2);
   if (!first) return fail(std::move(first));
   options.next_sequence = *first;
+  if (!options.client.nil())
+    options.repeats_to = *first + client::kRememberedBatches - 1;  // no run has sent later ones
   if (arguments.has("since")) {
     if (options.client.nil()) return fail(Code::invalid_argument, "--since: only a writer with --client can repeat");
     Result<std::uint64_t> since = arguments.number("since", 0, 0, INT64_MAX);
     if (!since) return fail(std::move(since));
     options.asked_ms = static_cast<std::int64_t>(*since);
-    options.repeats_to = *first + client::kRememberedBatches - 1;  // an earlier run sent no later ones
   }
   RemoteLog log(session);
   Result<> done = log.open(*path, options);
@@ -297,16 +301,15 @@ const Command kRappend{
         "from the error message. If that record was in fact appended, it is not\n"
         "duplicated. The cluster remembers the last 64 records of each id for an hour, so\n"
         "resume at the failed record, not at the beginning.\n"
-        "Also pass the --since value from the message. The first 64 records are then\n"
-        "treated as possible retries: if the cluster no longer remembers them, they are\n"
-        "refused instead of being appended twice.\n"
+        "--client needs --since, unless it is $GFS_JOB. Pass $(date +%s%3N) in the first\n"
+        "run, and the value from the message when you resume. A retry that the cluster no\n"
+        "longer remembers is then refused instead of being appended twice.\n"
         "Example: rappend /logs/today < lines.txt",
     .options = {{0, "length-prefixed", "",
                  "each record starts with a 4-byte big-endian length instead of ending with a newline"},
                 {0, "client", "ID", "id of the writer; reuse it only to resume the same input"},
                 {0, "first", "N", "sequence number of the first record (default 1)"},
-                {0, "since", "MS",
-                 "an earlier run may have sent the first records, but not before this time (default: they are new)"},
+                {0, "since", "MS", "with --client: a time before the first attempt, in ms since 1970"},
                 {0, "crlf", "", "strip the CR from lines that end with CR LF"},
                 {0, "raw", "", "append without framing; `records` cannot read such data"}},
     .arguments_min = 1,
