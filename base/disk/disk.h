@@ -103,6 +103,7 @@ class Disk {
     std::string name;
     bool is_directory = false;
     std::uint64_t size = 0;
+    std::uint64_t stored = 0;  // the space that the file takes, but at most its size
   };
   struct Space {
     std::uint64_t capacity = 0;

@@ -76,9 +76,9 @@ Result<std::vector<Disk::Entry>> list_directory(const std::string& path, Sizes s
     if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) continue;
     const bool directory = S_ISDIR(status.st_mode);
     const bool sized = !directory && sizes == Sizes::wanted;
-    entries.push_back({.name = std::string(name),
-                       .is_directory = directory,
-                       .size = sized ? static_cast<std::uint64_t>(status.st_size) : 0});
+    const std::uint64_t size = sized ? static_cast<std::uint64_t>(status.st_size) : 0;
+    const std::uint64_t stored = std::min(size, static_cast<std::uint64_t>(status.st_blocks) * S_BLKSIZE);
+    entries.push_back({.name = std::string(name), .is_directory = directory, .size = size, .stored = stored});
   }
   std::ranges::sort(entries, {}, &Disk::Entry::name);
   return entries;

@@ -11,14 +11,14 @@ namespace gfs::chunkserver {
 
 Task<> Recovery::read_quarantine() {
   std::vector<Disk::Entry> entries = co_await store_.core_.disk.list(kQuarantineFolder);
-  std::map<std::string, std::uint64_t> data;  // size by path, without suffix
+  std::map<std::string, std::uint64_t> data;  // stored bytes by path, without suffix
   std::vector<Quarantined> found;
   for (const Disk::Entry& entry : entries) {
     if (entry.is_directory) continue;
     if (std::optional<Quarantined> one = quarantined_of(entry.name, ".meta")) {
       found.push_back(*one);
     } else if (std::optional<Quarantined> of = quarantined_of(entry.name, ".data")) {
-      data[of->path()] = entry.size;
+      data[of->path()] = entry.stored;
     } else {
       log::warn("foreign_file_ignored", {{"path", kQuarantineFolder + "/" + entry.name}});
     }
@@ -31,7 +31,7 @@ Task<> Recovery::read_quarantine() {
     if (held != nullptr && held->meta_lsn <= entry.lsn) {
       co_await undo_quarantine(entry, has_data);
     } else {
-      if (has_data) entry.bytes = co_await stored_size(&store_.core_.disk, entry.path() + ".data", file->second);
+      if (has_data) entry.bytes = file->second;
       if (!has_data) without_data_.push_back(entry);
       store_.core_.quarantine.add(entry);
     }

@@ -185,6 +185,16 @@ Task<> modes(Disk& disk) {
 }
 TEST_P(DiskContract, OpenReportsTheReasonOfAFailure) { run(modes(disk())); }
 
+Task<> stored_bytes(Disk& disk) {
+  std::shared_ptr<File> file = co_await disk.open("sparse", Disk::Mode::create_new);
+  co_await file->write(16 << 20, Bytes::of("end"));
+  co_await file->sync();
+  const std::vector<Disk::Entry> entries = co_await disk.list("");
+  EXPECT_GT(entries.at(0).stored, 0U);
+  EXPECT_LT(entries.at(0).stored, 1U << 20);
+}
+TEST_P(DiskContract, AListingDoesNotCountHolesAsStored) { run(stored_bytes(disk())); }
+
 Task<> directories(Disk& disk) {
   co_await disk.make_directories("a/b/c");
   co_await disk.make_directories("a/b");

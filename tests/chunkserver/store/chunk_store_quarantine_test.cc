@@ -96,6 +96,23 @@ TEST_F(QuarantineTest, ReplicaGoesToQuarantineAndComesBackUnchanged) {
   expect_as_before();
 }
 
+TEST_F(QuarantineTest, AStartCountsStoredBytesWithoutOpeningFiles) {
+  constexpr std::uint64_t kReplicas = 100;
+  open();
+  for (ChunkHandle handle{1}; handle.value <= kReplicas; handle = handle.next()) {
+    ASSERT_TRUE(adopt(handle, 1));
+    ASSERT_TRUE(put(mutation(handle, 1, 1, 3 * kBlockSize, std::string(kBlockSize, 'a'))));
+    ASSERT_TRUE(world.run(store().moves().quarantine(handle, Version{1}, Version{1}, Garbage::orphan, kNow)));
+  }
+  EXPECT_EQ(store().quarantined().bytes(), kReplicas * kBlockSize);
+  checkpoint_and_reopen();
+  platter->set_faults({.latency_min = 10ms, .latency_max = 10ms});
+  const Instant start = world.now();
+  open();
+  EXPECT_LT(world.now() - start, kReplicas * 2 * 10ms);
+  EXPECT_EQ(store().quarantined().bytes(), kReplicas * kBlockSize);
+}
+
 TEST_F(QuarantineTest, NewerVersionIsNotCollected) {
   open();
   EXPECT_EQ(put_away(1).error().code, Code::not_found);

@@ -277,7 +277,7 @@ class MountedDisk final : public Disk {
   Future<std::vector<Entry>> list_names(std::string directory) override {
     return simple<std::vector<Entry>>(Kind::look, directory, [directory](SimMount& mount) {
       Result<std::vector<Entry>> entries = mount.platter().list(directory);
-      if (entries) std::ranges::for_each(*entries, [](Entry& entry) { entry.size = 0; });
+      if (entries) std::ranges::for_each(*entries, [](Entry& entry) { entry.size = entry.stored = 0; });
       return entries;
     });
   }

@@ -81,7 +81,8 @@ Result<std::vector<Disk::Entry>> SimPlatter::list(const std::string& path) const
   if (!(*directory)->is_directory) return fail(Code::not_a_directory, "{} is a file", path);
   std::vector<Disk::Entry> entries;
   for (const auto& [name, node] : (*directory)->now) {
-    entries.push_back({.name = name, .is_directory = node->is_directory, .size = node->data.size()});
+    const std::uint64_t size = node->data.size(), stored = std::min(size, node->data.allocated());
+    entries.push_back({.name = name, .is_directory = node->is_directory, .size = size, .stored = stored});
   }
   return entries;
 }
