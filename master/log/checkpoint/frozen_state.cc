@@ -385,7 +385,7 @@ Result<MasterState> StateLoader::finish() {
       state_.tables_.chunks.check_loaded([this](InodeId inode) { return state_.check_file(inode).has_value(); });
   if (!owned) return fail(std::move(owned));
   Namespace& names = state_.tables_.names;
-  for (const InodeId file : names.inodes().appended_files())
+  for (const InodeId file : names.inodes().select([](const Inode& inode) { return inode.appends; }))
     scan_gaps(names, state_.chunks(), state_.chunk_size(), file);
   if (state_.rules().counts_offsets) names.stop_counting_gaps();
   if (state_.rules().settles_copies) names.settle_copies();

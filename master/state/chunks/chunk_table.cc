@@ -248,6 +248,13 @@ void ChunkTable::walk_borrowed(InodeId from, const VisitPlace& visit) const {
   });
 }
 
+void ChunkTable::walk_parts(const std::function<void(InodeId, ChunkPart)>& visit) const {
+  borrowed_.walk({}, [&](Place place, std::string_view record) {
+    if (const std::optional<ChunkPart> part = part_in(record)) visit(place.inode, *part);
+    return true;
+  });
+}
+
 std::uint32_t ChunkTable::end(InodeId inode) const {
   std::uint32_t end = 0;
   files_.walk_back({inode.next(), 0}, [&](Place last, std::string_view) {

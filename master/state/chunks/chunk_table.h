@@ -154,6 +154,8 @@ class ChunkTable {
   using VisitPlace = std::function<bool(InodeId, std::uint32_t index, ChunkHandle)>;
   void walk_borrowed(const VisitPlace& visit) const { walk_borrowed({}, visit); }
   void walk_borrowed(InodeId from, const VisitPlace& visit) const;
+  // Visits each file that has a part of a pack.
+  void walk_parts(const std::function<void(InodeId, ChunkPart)>& visit) const;
 
  private:
   static std::string place_record(ChunkHandle handle, std::optional<ChunkPart> part = {});

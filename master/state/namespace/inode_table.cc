@@ -129,16 +129,16 @@ std::uint64_t InodeTable::capacity() const {
   return slots;
 }
 
-std::vector<InodeId> InodeTable::appended_files() const {
-  std::vector<InodeId> files;
+std::vector<InodeId> InodeTable::select(const std::function<bool(const Inode&)>& matches) const {
+  std::vector<InodeId> found;
   const Frozen all = freeze();
   for (const auto& [number, page] : all.pages_) {
     for (std::uint64_t i = 0; i < kPage; ++i) {
       const Inode* inode = page->find(i);
-      if (inode != nullptr && inode->appends) files.push_back({number * kPage + i});
+      if (inode != nullptr && matches(*inode)) found.push_back({number * kPage + i});
     }
   }
-  return files;
+  return found;
 }
 
 InodeTable::Frozen InodeTable::freeze() const {

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -102,8 +103,8 @@ class InodeTable {
   void compact();
   // The number of inodes that the pages have room for.
   std::uint64_t capacity() const;
-  // The files that have been appended to. It looks at every inode.
-  std::vector<InodeId> appended_files() const;
+  // The inodes that match, in ascending order. It looks at every inode.
+  std::vector<InodeId> select(const std::function<bool(const Inode&)>& matches) const;
   // Numbers up to `last` will not be given any more.
   void skip(InodeId last) { last_ = std::max(last_, last.value); }
 

@@ -110,5 +110,27 @@ TEST_F(FileHolesAtLevelNine, CountAsDataUntilTheLevelRises) {
   EXPECT_EQ(allocate(0), Code::ok);
 }
 
+TEST_F(FileHolesAtLevelNine, AreFoundBeforeAndBehindChunks) {
+  const InodeId behind = file;
+  allocate(0);
+  run(SetSizeOp{file, kChunkSize + kMiB});
+  file = run(CreateFileOp{"/top/before", 3}).info.inode;
+  allocate(1);
+  run(SetSizeOp{file, kChunkSize + kMiB});
+  run(SetLevelOp{10});
+  EXPECT_EQ(state.names().holes().of(behind), kMiB);
+  EXPECT_EQ(state.names().holes().of(file), kChunkSize);
+}
+
+TEST_F(FileHolesAtLevelNine, AreFoundBehindAPartOfAPack) {
+  file = run(BeginFileOp{"/top/pack", 3}).info.inode;
+  allocate(0);
+  ASSERT_EQ(run(FinishPackOp{file, state.chunks().at(file, 0), {1}, {{"/top/small", 0, 100}}}).code, Code::ok);
+  file = state.names().find("/top/small").value();
+  run(SetSizeOp{file, kMiB});
+  run(SetLevelOp{10});
+  EXPECT_EQ(stored(), 100U);
+}
+
 }  // namespace
 }  // namespace gfs::master
