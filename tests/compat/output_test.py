@@ -17,6 +17,7 @@ from surface import add_lines, listed_lines
 COMMANDS = """
 repair pause | status | health | df | version | server ls | server info SERVER | server ok-to-stop SERVER | gossip
 ls / | tree / | find /tree | stat /tree | du /tree | checksum /big | getpolicy /tree/a | test -e /big
+stat --old-offset 1 /big
 chunk ls /big | chunk info HANDLE | chunk verify /big | lease ls | why chunk HANDLE | why server SERVER
 upgrade finalize | health mute GFS_FEW_SERVERS 1h | health | health unmute GFS_FEW_SERVERS
 health ack GFS_DEAD_LETTERS

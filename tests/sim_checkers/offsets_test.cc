@@ -3,6 +3,7 @@
 
 #include "base/encoding/little_endian.h"
 #include "client_cli/client/addresses.h"
+#include "client_cli/client/filesystem_parts.h"
 #include "client_cli/client/group_consumer.h"
 #include "client_cli/client/record_writer.h"
 #include "tests/sim_checkers/cluster_fixture.h"
@@ -178,6 +179,22 @@ TEST_F(Offsets, GroupsAndJobIdsKeepTheirAddresses) {
     EXPECT_EQ(job.id(), client::job_id_of(text));
   }
   EXPECT_EQ(must(filesystem->groups()).groups.at(0).frontier, 5 * kFrame);
+}
+
+TEST_F(Offsets, TheEndOfALogIsFoundBehindExpiredChunks) {
+  append(9);
+  must(filesystem->set_retention({"/log", 0, 5 * kFrame}));
+  world.run_for(30s);
+  const InodeId inode = must(filesystem->stat("/log")).inode;
+  client::ChunkReader& reader = filesystem->parts().reader;
+  const auto find_end = [&] {
+    return must(reader.find_end(inode, "/log", 0, client::ChunkReader::For::reading, world.now() + 60s)).offset();
+  };
+  EXPECT_EQ(find_end(), 9 * kFrame);
+  EXPECT_EQ(code_of(reader.read_filled({inode, 0, "/log"}, 0, 1, world.now() + 60s)), Code::not_kept)
+      << "it is not a hole";
+  must(filesystem->truncate("/log", 4 * kFrame));
+  EXPECT_EQ(find_end(), 4 * kFrame);
 }
 
 TEST_F(Offsets, ExpiredBytesAreNeitherReadNorWritten) {

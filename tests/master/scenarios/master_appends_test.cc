@@ -239,6 +239,21 @@ TEST_F(AppendsTest, ThePrimaryCutsBeforeTheLogDoes) {
   }
 }
 
+TEST_F(AppendsTest, ARepeatedCutReportsTheGapsAfterACheckpoint) {
+  add_servers(3);
+  InodeId file = make_file("/f");
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(report_sealed(locate_append(file).value().layout, 5000, {1}));
+  const bus::Truncate ask{"/f", 6000, true};
+  ASSERT_EQ(call(ask, request(1)).value().gaps, kChunk - 5000);
+  ASSERT_TRUE(call(bus::Checkpoint{}));
+  kill_master();
+  ASSERT_TRUE(start_master());
+  ASSERT_TRUE(call_until_ok(bus::Stat{"/f"}));
+  const bus::FileInfo repeated = call(ask, request(1)).value();
+  EXPECT_EQ(repeated.size, 6000u);
+  EXPECT_EQ(repeated.gaps, kChunk - 5000);
+}
+
 // The master does not hear the primary of a chunk that is to go, but clients may. The chunk stays until that server has
 // promised another primary to stop, or its session is over.
 TEST_F(AppendsTest, ACutWaitsForAPrimaryThatDoesNotAnswer) {
