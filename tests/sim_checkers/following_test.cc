@@ -115,6 +115,7 @@ TEST_F(Following, SeesNewBytesAtOnceWithoutPolling) {
   world.run_for(600s);
   for (const auto& [kind, times] : requests) EXPECT_LE(times, 600 / 25 + 1) << kind;
   EXPECT_LE(requests.size(), 4u) << "chunk.length, events.read, hello, and where the chunk is when that is 30 s old";
+  network.set_faults({.slow = 0});  // by default, one message in a thousand takes up to 100 ms
   std::string all = "first";
   for (int i = 0; i < 50; ++i) {
     requests.clear();
