@@ -68,11 +68,11 @@ using ReadPiece = std::function<Task<Bytes>(std::uint64_t offset, std::size_t si
 
 Task<std::uint64_t> read(ReadPiece read_piece, std::uint64_t offset, char* to, std::size_t size) {
   std::size_t done = 0;
-  for (bool is_full = true; is_full && done < size;) {
+  for (bool goes_on = true; goes_on;) {
     const Bytes piece = co_await read_piece(offset + done, std::min(kPiece, size - done));
     if (!piece.empty()) std::memcpy(to + done, piece.data(), piece.size());
     done += piece.size();
-    is_full = piece.size() == kPiece;
+    goes_on = piece.size() == kPiece && done < size;
   }
   co_return done;
 }

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -57,6 +58,12 @@ Result<> open_file(const std::optional<Statement::File>& file, UniqueFd& descrip
   return descriptor.get() < 0 ? local_error(path, errno) : Result<>();
 }
 
+bool replaces_content(const Statement::File& file) {
+  struct stat found{};
+  return !file.append && ::stat(local_path(file.path).c_str(), &found) == 0 && S_ISREG(found.st_mode) &&
+         found.st_size > 0;
+}
+
 // Redirects the output for the lifetime of the result.
 auto redirect(Output& out, Streams streams) {
   return ScopeExit([&out, before = out.redirect(streams)] { out.redirect(before); });
@@ -87,12 +94,14 @@ int run_into_program(Session& session, const Statement& statement, Streams strea
 
 int execute(Session& session, const Statement& statement) {
   if (!statement.local.empty()) return run_local(session, statement.local);
+  const bool replaces_file = statement.output && replaces_content(*statement.output);
   UniqueFd output, errors;
   Result<> opened = open_file(statement.output, output);
   if (opened) opened = open_file(statement.errors, errors);
   if (!opened) return session.report("", opened.error());
   Streams streams = session.out().streams();
   if (statement.output) streams.output = output.get();
+  streams.replaces_file = replaces_file;
   if (statement.errors) streams.error = errors.get();
   if (!statement.program.empty()) return run_into_program(session, statement, streams);
   if (statement.errors_too) streams.error = streams.output;

@@ -84,6 +84,8 @@ struct Admin::Parts {
   // The appenders that are shared.
   std::map<std::tuple<InodeId, std::uint64_t, std::size_t, AppendKind>, std::weak_ptr<FileAppender>> appenders;
   AppendClaims claims{context};
+  // The requests that end the holds of unfinished reads. It outlives the handles, whose readers add to it.
+  const std::shared_ptr<TaskGroup> hold_releases = std::make_shared<TaskGroup>();
   Handles handles;
 };
 

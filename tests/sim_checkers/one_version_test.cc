@@ -77,6 +77,7 @@ TEST_F(OneVersion, AHalfRewrittenFileStaysRefusedAfterACrash) {
   for (const Duration later : {0min, 20min}) {
     world.run_for(later);
     EXPECT_EQ(read_all("/f"), "conflict");
+    EXPECT_EQ(read_all("/f", Accept::printed), "new old conflict");
     EXPECT_EQ(copy_over("/f", "/copy", Accept::growing), Code::conflict);
     client::VersionReader download(*filesystem, "/f");
     EXPECT_EQ(code_of(download.open({.path = "/f"})), Code::unavailable);
@@ -88,6 +89,16 @@ TEST_F(OneVersion, AHalfRewrittenFileStaysRefusedAfterACrash) {
   EXPECT_EQ(read_all("/.snapshots/moment", Accept::closed), "new old ");
   ASSERT_TRUE(run(filesystem->create_snapshot("/.snapshots/moment", "/restored")));
   EXPECT_EQ(read_all("/restored"), "new old ");
+}
+
+TEST_F(OneVersion, AnAbandonedReadDoesNotKeepARemovedFile) {
+  auto reader = open("/f");
+  ASSERT_TRUE(run(reader->read(0, 1)));
+  reader.reset();
+  ASSERT_TRUE(run(client::wait_for_released_holds(*filesystem)));
+  ASSERT_TRUE(run(filesystem->remove_now("/f")));
+  world.run_for(15s);
+  EXPECT_EQ(run(filesystem->status()).value().chunks_total, 0u);
 }
 
 TEST_F(OneVersion, AGrowingFileIsReadableButNotClosed) {
@@ -136,6 +147,8 @@ TEST_F(OneVersion, AnEndInDoubtIsAnErrorAfterTheSyncedBytes) {
   const auto reader = open("/log");
   EXPECT_EQ(run(reader->read(0, 100)).value().view(), "synced ");
   EXPECT_EQ(code_of(reader->read(7, 100)), Code::unavailable);
+  EXPECT_EQ(code_of(reader->read(7, 0)), Code::unavailable);
+  EXPECT_EQ(code_of(reader->read(6, 0)), Code::ok);
   cluster->start_chunkserver(2);
   world.run_for(60s);
   EXPECT_EQ(code_of(reader->size()), Code::ok);

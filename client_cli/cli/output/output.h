@@ -23,6 +23,7 @@ struct Streams {
   int input = 0;
   int output = 1;
   int error = 2;
+  bool replaces_file = false;  // the shell's > has emptied a file for the output
 };
 
 // JSON on one line. Bytes that are not UTF-8 become U+FFFD, because JSON cannot hold them.

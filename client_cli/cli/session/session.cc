@@ -17,6 +17,7 @@
 #include "client_cli/cli/session/error_text.h"
 #include "client_cli/cli/session/exit_code.h"
 #include "client_cli/cli/session/failed_attempts.h"
+#include "client_cli/client/whole/version_reader.h"
 
 namespace gfs::cli {
 
@@ -45,7 +46,13 @@ Task<Nodes> list_nodes(Filesystem& filesystem) {
 Session::Session(GlobalOptions options, Streams streams)
     : options_(std::move(options)), out_(streams, options_.json, options_.quiet, options_.color) {}
 
-Session::~Session() = default;
+Session::~Session() {
+  if (!blocking_) return;
+  (void)blocking_->run<void>([](Filesystem& filesystem) {
+    Executor& on = filesystem.executor();
+    return with_deadline<void>(on, on.now() + 250ms, "ending reads", client::wait_for_released_holds(filesystem));
+  });
+}
 
 void Session::use_demo(std::shared_ptr<DemoCluster> demo, std::string key) {
   demo_ = std::move(demo);

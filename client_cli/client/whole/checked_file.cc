@@ -25,24 +25,25 @@ Task<std::shared_ptr<CheckedFile>> CheckedFile::open(Filesystem& filesystem, std
   for (Duration pause = 1ms;; pause = std::min<Duration>(2 * pause, 250ms)) {
     FileInfo info = co_await parts.find_file(path, parts.context.deadline(), MasterClient::AnswerFrom::any);
     auto checked = std::make_shared<CheckedFile>(filesystem, info.path, accept);
-    Result<> found = co_await checked->find(std::move(info)).outcome();
+    const bool is_last_try = executor.now() >= until;
+    Result<> found = co_await checked->find(std::move(info), is_last_try).outcome();
     if (found) co_return parts.handles.give(std::move(checked));
     // With not_found, it has been replaced between the two requests.
     const bool may_pass = found.error().code == Code::conflict || found.error().code == Code::not_found;
-    if (!may_pass || executor.now() >= until) co_await fail(std::move(found));
+    if (!may_pass || is_last_try) co_await fail(std::move(found));
     checked.reset();
     co_await executor.sleep(pause);
   }
 }
 
 // The version is taken before the size and the layouts, so that confirm() covers them, too.
-Task<> CheckedFile::find(FileInfo info) {
+Task<> CheckedFile::find(FileInfo info, bool is_last_try) {
   Admin::Parts& parts = filesystem_.parts();
   if (parts.context.master.on_shadow()) master_ = Master::replaced_by_shadow;
   if (master_ == Master::answers) co_await unless_stale_ok(version_.open_described(info));
   if (master_ == Master::answers) {
     latest_ = version_.found();
-    co_await check_state(latest_, accept_, info.path);
+    co_await admit(info.path, is_last_try);
     file_ = version_.file();
     if (parts.may_be_longer(file_->info())) co_await opened(*file_).measure(latest_.record.chunks);
     co_return;
@@ -52,7 +53,12 @@ Task<> CheckedFile::find(FileInfo info) {
   latest_.record.chunks = file_->info().packed ? 0 : file_->info().chunks;
   latest_.record.appends = file_->info().appends;
   latest_.writes.being_written = file_->info().incomplete && !file_->info().appends;
-  co_await check_state(latest_, accept_, info.path);
+  co_await admit(info.path, is_last_try);
+}
+
+Result<> CheckedFile::admit(std::string_view path, bool is_last_try) {
+  first_state_ = check_state(latest_, accept_, path);
+  return accept_ == Accept::printed && is_last_try ? Result<>() : first_state_;
 }
 
 Task<bool> CheckedFile::has_more() {
@@ -82,6 +88,7 @@ Task<Bytes> CheckedFile::next() {
 }
 
 Task<> CheckedFile::confirm() {
+  co_await Result<>(first_state_);
   const Result<> looked = co_await look(Hold::end).outcome();
   if (!looked && accept_ == Accept::any) has_changed_ = true;
   if (accept_ != Accept::any) co_await Result<>(looked);
@@ -99,11 +106,14 @@ std::string CheckedFile::warning() const {
 }
 
 Task<Bytes> CheckedFile::read(std::uint64_t offset, std::uint64_t size) {
+  if (size == 0) {
+    if (accept_ != Accept::any && offset >= file_->size()) co_await check_end();
+    co_return Bytes();
+  }
   if (accept_ == Accept::any) {
     co_await refresh();
     co_return co_await read_known(offset, size);
   }
-  if (size == 0) co_return Bytes();
   Bytes bytes = co_await read_known(offset, size);
   const std::uint64_t end = offset + bytes.size();
   Result<> looked;
@@ -144,7 +154,9 @@ Task<> CheckedFile::refresh() {
 }
 
 Task<std::uint64_t> CheckedFile::size() {
-  co_await refresh();
+  Result<> refreshed = co_await refresh().outcome();
+  // A read to the end has ended the hold, and a file that is gone cannot grow.
+  if (!refreshed && refreshed.error().code != Code::not_found) co_await fail(std::move(refreshed));
   if (accept_ != Accept::any) co_await check_end();
   co_return file_->size();
 }

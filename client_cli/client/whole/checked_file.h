@@ -32,7 +32,8 @@ class CheckedFile {
   Result<> check_end() const;
   // File::next(), which confirms the version before it reports the end.
   Task<Bytes> next();
-  // Call this after the last read. conflict: the file has changed, other than by growing.
+  // Call this after the last read. conflict: the file has changed, other than by growing, or Accept::printed has let it
+  // be read in the middle of a rewrite.
   Task<> confirm();
   // After confirm(): the words that follow the file's name in a warning, or nothing.
   std::string warning() const;
@@ -41,6 +42,7 @@ class CheckedFile {
   // a while after a read.
   void stay_open() { version_.stop_renewing(); }
   // A short result ends where the file does now. If that end is in doubt, a read that starts there fails.
+  // A read of 0 bytes checks only that, and costs no request.
   Task<Bytes> read(std::uint64_t offset, std::uint64_t size);
   // Brings the size of file() up to date.
   Task<> refresh();
@@ -48,7 +50,8 @@ class CheckedFile {
   Task<std::uint64_t> size();
 
  private:
-  Task<> find(FileInfo info);
+  Task<> find(FileInfo info, bool is_last_try);
+  Result<> admit(std::string_view path, bool is_last_try);
   // Asks the master for the file's state. conflict, unless any state is accepted.
   Task<> look(VersionReader::Hold hold);
   // Ends the checks instead of failing, if the client may do without the master.
@@ -63,6 +66,7 @@ class CheckedFile {
   const Accept accept_;
   VersionReader version_;
   std::shared_ptr<File> file_;
+  Result<> first_state_;  // only Accept::printed opens a file despite an error here
 
   // State.
   bus::MountLook::Reply latest_;

@@ -12,7 +12,29 @@ Error changed(std::string_view path) {
           .advice = "read it again when nothing writes to it, or read it from a snapshot"};
 }
 
+// If this fails, the hold lapses.
+Task<> release_hold(Context* context, InodeId inode, std::uint64_t reader) {
+  bus::MountLook ask{.inode = inode};
+  ask.reader = reader;
+  const Instant deadline = context->executor.now() + context->settings.call_deadline;
+  (void)co_await context->master.ask(std::move(ask), "end a read", deadline, MasterClient::AnswerFrom::master);
+}
+
 }  // namespace
+
+VersionReader::VersionReader(Filesystem& filesystem, std::string path)
+    : filesystem_(filesystem),
+      context_(filesystem.parts().context),
+      releases_(filesystem.parts().hold_releases),
+      path_(std::move(path)) {}
+
+VersionReader::~VersionReader() {
+  holding_.cancel();
+  const std::shared_ptr<TaskGroup> releases = releases_.lock();
+  if (is_held_ && releases) releases->spawn(release_hold(&context_, found_.record.inode, id_));
+}
+
+Task<> wait_for_released_holds(Filesystem& filesystem) { return filesystem.parts().hold_releases->idle(); }
 
 Task<> VersionReader::open(bus::MountLook ask, Use use) {
   if (use == Use::following) co_return co_await open_now(std::move(ask), use);
@@ -43,6 +65,7 @@ Task<> VersionReader::find(bus::MountLook ask, Use use, FileInfo info) {
   if (use != Use::attributes && id_ == 0) id_ = parts.context.random.next() | 1;
   if (use != Use::attributes) ask.wants |= bus::MountLook::kHold | bus::MountLook::kGaps;
   found_ = co_await look(std::move(ask));
+  is_held_ = use != Use::attributes && found_.writes.known;
   if (use == Use::attributes) co_return;
   co_await complete_gaps(&parts.context, &found_);
   const bus::InodeRecord& record = found_.record;
@@ -64,7 +87,7 @@ Task<> VersionReader::find(bus::MountLook ask, Use use, FileInfo info) {
   info.mtime_ns = record.attributes.mtime_ns;
   file_ = std::make_shared<OpenFile>(parts.context, parts.reader, parts.writer, std::move(info), OpenFile::For::reading,
                                      ChunkReader::End(), std::move(map));
-  if (found_.writes.known) holding_.spawn(renew_hold());
+  if (is_held_) holding_.spawn(renew_hold());
 }
 
 Task<std::uint64_t> VersionReader::include_unsynced() {
@@ -91,7 +114,8 @@ Task<> VersionReader::confirm() {
 }
 
 Task<bus::MountLook::Reply> VersionReader::look_again(Hold hold) {
-  if (hold == Hold::end) holding_.cancel();
+  is_held_ = hold == Hold::renew;
+  if (!is_held_) holding_.cancel();
   return look({.inode = found_.record.inode, .wants = hold == Hold::renew ? bus::MountLook::kHold : 0});
 }
 
@@ -109,10 +133,9 @@ Task<> VersionReader::read_all(Sink sink) {
 }
 
 Task<bus::MountLook::Reply> VersionReader::look(bus::MountLook ask) {
-  Context& context = filesystem_.parts().context;
   ask.wants |= bus::MountLook::kWriteState;
   ask.reader = id_;
-  return context.master.ask(std::move(ask), "stat " + path_, context.deadline(), MasterClient::AnswerFrom::master);
+  return context_.master.ask(std::move(ask), "stat " + path_, context_.deadline(), MasterClient::AnswerFrom::master);
 }
 
 Task<> VersionReader::renew_hold() {

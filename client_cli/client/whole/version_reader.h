@@ -4,7 +4,8 @@
 //   co_await reader.open({.path = path});
 //   co_await reader.read_all(sink);
 //
-// The bytes are of one version only if confirm() succeeds after them. Until then the file is kept, even if it is removed.
+// The bytes are of one version only if confirm() succeeds after them. Until then, or until the reader is destroyed, the
+// file is kept even if it is removed.
 //
 // Used on the Filesystem's thread. The Filesystem outlives it.
 #pragma once
@@ -16,12 +17,16 @@
 
 namespace gfs::client {
 
+struct Context;
+
 class VersionReader {
  public:
   using Sink = std::function<Result<>(const Bytes&)>;
 
   // `path` is for messages.
-  VersionReader(Filesystem& filesystem, std::string path) : filesystem_(filesystem), path_(std::move(path)) {}
+  VersionReader(Filesystem& filesystem, std::string path);
+  // Ends the hold of a failed or abandoned read in the background.
+  ~VersionReader();
 
   // Finds the file that `ask` names, and waits a moment for its writer. unavailable: it is being rewritten.
   // `following` is `content` for a reader that shows the file while it changes, and so takes it in any state.
@@ -62,11 +67,17 @@ class VersionReader {
   Task<> renew_hold();
 
   Filesystem& filesystem_;
+  Context& context_;
+  const std::weak_ptr<TaskGroup> releases_;
   const std::string path_;
   std::uint64_t id_ = 0;
+  bool is_held_ = false;
   bus::MountLook::Reply found_;
   std::shared_ptr<File> file_;
   TaskGroup holding_;
 };
+
+// Waits until the master knows of the readers that have been destroyed. For a program that is about to exit.
+Task<> wait_for_released_holds(Filesystem& filesystem);
 
 }  // namespace gfs::client

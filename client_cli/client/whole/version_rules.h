@@ -18,6 +18,7 @@ inline constexpr Duration kQuietMax = 1min, kOpenMax = 15min;
 enum class Accept : std::uint8_t {
   closed,   // a log, a file in a snapshot, or a file that its writers have closed
   growing,  // also a file that has only grown since it was last closed
+  printed,  // like `growing`, but a file that is being rewritten is refused only after it has been read
   any,      // also a file that is being rewritten, or whose end is in doubt
 };
 

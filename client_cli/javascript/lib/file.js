@@ -78,19 +78,23 @@ export class File {
   async read(offset = this.begin, size = undefined) {
     sizeOf(offset, "offset");
     if (size !== undefined && sizeOf(size, "size") <= PIECE) return this.#readPiece(offset, size);
+    // Only a large file is worth a request for its size.
+    const first = await this.#readPiece(offset, PIECE);
+    if (first.length < PIECE) return first;
     const left = Math.max((await this.size()) - offset, 0);
     const all = Math.min(size ?? left, left);
     if (all > BUFFER_MAX)
       throw new RangeError(`${this.path} has ${all} bytes, more than a Buffer holds: read it in parts or as a stream`);
-    return this.#readAll(offset, Buffer.allocUnsafeSlow(all));
+    const to = Buffer.allocUnsafeSlow(all);
+    return this.#readAll(offset, to, first.copy(to));
   }
   async #readPiece(offset, size) {
     const { data, value } = await this.#call("fileRead", { offset, size });
-    if (value > 0 && value < size && !this.closed) await this.size(); // fails if the end is in doubt
+    // An empty read fails if the end is in doubt.
+    if (value > 0 && value < size && !this.closed) await this.#call("fileRead", { offset: offset + value, size: 0 });
     return data ?? Buffer.alloc(0);
   }
-  async #readAll(offset, to) {
-    let begun = 0;
+  async #readAll(offset, to, begun) {
     let end = to.length;
     const next = async () => {
       while (begun < end) {

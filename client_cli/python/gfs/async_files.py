@@ -3,6 +3,7 @@
 import asyncio
 import operator
 import os
+import sys
 from io import UnsupportedOperation
 from types import TracebackType
 from typing import TYPE_CHECKING
@@ -60,8 +61,7 @@ class AsyncFile:
     async def read(self, size: int | None = -1) -> bytes:
         """Read up to `size` bytes, or by default to the end of the file."""
         async with self._turn:
-            data = await self.pread(max(await self._size() - self._at, 0) if size is None or size < 0 else size,
-                                    self._at)
+            data = await self.pread(sys.maxsize if size is None or size < 0 else size, self._at)
             self._at += len(data)
             return data
 
@@ -71,8 +71,8 @@ class AsyncFile:
         self._check(self._mode.reads, "reading")
         data = await self._calls.call(
             Request(Function.FILE_READ, data_of, offset=number_of(offset, "offset"), size=number_of(size, "size")))
-        if 0 < len(data) < size and not self.closed:
-            await self._size()  # fails if the end is in doubt
+        if 0 < len(data) < size and not self.closed:  # an empty read fails if the end is in doubt
+            await self._calls.call(Request(Function.FILE_READ, nothing, offset=offset + len(data)))
         return data
 
     async def write(self, data: "ReadableBuffer") -> int:

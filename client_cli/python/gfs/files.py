@@ -38,6 +38,32 @@ def fetch(handle: Handle, offset: int, size: int) -> bytes:
     return data if got == size else data[:got]
 
 
+def fetch_range(handle: Handle, offset: int, size: int) -> bytes:
+    """Like fetch(), but only the end of the file makes the result short. If that end is in doubt, raise an error."""
+    data = fetch(handle, offset, size)
+    if 0 < len(data) < size:
+        call("file_read", handle, offset + len(data), None, 0)
+    return data
+
+
+def fetch_rest(handle: Handle, offset: int) -> bytes:
+    """Read to the end of the file. Only a large file is worth a request for its size."""
+    first = fetch_range(handle, offset, PIECE)
+    left = call("file_size", handle) - offset - PIECE if len(first) == PIECE else 0
+    if left <= 0:
+        return first
+    data: bytes = new_bytes(None, PIECE + left)
+    ctypes.memmove(data, first, PIECE)
+    got: int = run(read_behind_first, handle, offset, data)
+    return data if got == left else data[:PIECE + got]
+
+
+def read_behind_first(handle: Handle, offset: int, data: bytes) -> Any:
+    """Fill `data` behind its first piece. This frame keeps it alive if Ctrl+C leaves the call running."""
+    start = ctypes.cast(ctypes.c_char_p(data), ctypes.c_void_p).value or 0
+    return functions()["file_read"](handle, offset + PIECE, start + PIECE, len(data) - PIECE)
+
+
 def begin_of(handle: Handle) -> int:
     """Return the offset of the first byte that retention had kept when the file was opened."""
     begin: int = call("file_begin", handle, waits=False)
@@ -118,10 +144,13 @@ class RawFile(io.RawIOBase):
     def seekable(self) -> bool:
         return True
 
-    def read(self, size: int = -1) -> bytes:
+    def read(self, size: int | None = -1) -> bytes:
         with self._lock:
             handle = self._use(self._mode.reads, "reading")
-            data = fetch(handle, self._at, self._limit(handle, self._at, size))
+            if size is None or size < 0:
+                data = fetch_rest(handle, self._at)
+            else:
+                data = fetch(handle, self._at, self._limit(handle, self._at, size))
             self._at += len(data)
             return data
 
@@ -130,17 +159,11 @@ class RawFile(io.RawIOBase):
         with self._lock:
             handle = self._use(self._mode.reads, "reading")
             size = self._limit(handle, number_of(offset, "offset"), number_of(size, "size"))
-            data = fetch(handle, offset, size)
-            if 0 < len(data) < size:
-                self._size(handle)  # fails if the end is in doubt
-            return data
+            return fetch_range(handle, offset, size)
 
-    def _limit(self, handle: Handle, offset: int, size: int | None) -> int:
+    def _limit(self, handle: Handle, offset: int, size: int) -> int:
         """Return the size of the buffer for a read. Only a large read is worth asking for the size of the file."""
-        if size is not None and 0 <= size <= PIECE:
-            return size
-        left = max(self._size(handle) - offset, 0)
-        return left if size is None or size < 0 else min(size, left)
+        return size if size <= PIECE else min(size, max(self._size(handle) - offset, 0))
 
     def readall(self) -> bytes:
         return self.read()

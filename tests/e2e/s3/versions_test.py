@@ -9,6 +9,7 @@ from pathlib import Path
 from botocore.exceptions import BotoCoreError
 
 from bucket_case import MIB, BucketCase
+from harness import ClusterTest, wait_for
 import mounts
 
 
@@ -23,6 +24,20 @@ class Removed(BucketCase):
             got += body.read(MIB)
             time.sleep(1)
         self.assertTrue(got + body.read() == data)
+
+
+class Abandoned(ClusterTest):
+    masters = 1
+
+    def test_an_abandoned_read_does_not_keep_a_removed_file(self):
+        self.cluster.cli("put", "-", "/a", stdin=b"line\n" * MIB)
+        self.cluster.cli("head", "/a")
+        self.cluster.cli("-c", "tail /a")
+        with self.cluster.cli_start("cat", "/a", stdout=subprocess.PIPE) as reader:
+            reader.stdout.peek()
+        wait_for("the chunk", lambda: self.cluster.status()["chunks"]["total"] == 1)
+        self.cluster.cli("rm", "--now", "/a")
+        wait_for("the chunk to go", lambda: self.cluster.status()["chunks"]["total"] == 0, 15)
 
 
 @unittest.skipIf(mounts.why_not(), mounts.why_not())
@@ -48,10 +63,14 @@ class Written(BucketCase):
             self.assertEqual(self.request("GET", "a").status, 503)
             commands = [("get", self.top + "/a", str(self.work)), ("cat", self.top + "/a"),
                         ("cp", self.top + "/a", self.top + "/b")]
-            for refused in [self.cluster.cli_start(*command) for command in commands]:
-                with refused:
-                    self.assertIn(b"being rewritten", refused.communicate()[1])
-                self.assertEqual(refused.returncode, 4)
+            old, new = Path(self.work, "old"), Path(self.work, "new")
+            old.write_bytes(b"good")
+            others = [("checksum", self.top + "/a"), *(("-c", f"cat {self.top}/a > {local}") for local in (old, new))]
+            for refused in [self.cluster.cli_start(*one, stdout=subprocess.PIPE) for one in commands + others]:
+                printed, error = refused.communicate()
+                self.assertIn(b"being rewritten", error)
+                self.assertEqual((refused.returncode, printed), (4, b"ne" if "cat" in refused.args else b""))
+            self.assertEqual((old.read_bytes(), new.read_bytes()), (b"", b"ne"))
             for command in commands:
                 self.assertIn(b"mix versions", self.cluster.cli(*command, "--incomplete").stderr)
             file.write(b"w")

@@ -12,7 +12,7 @@ Result<int> run_cat(Session& session, const Arguments& arguments) {
   if (!from) return fail(std::move(from));
   const std::optional<std::uint64_t> start = arguments.has("offset") ? std::optional(*from) : std::nullopt;
   return for_each_path(session, "cat", arguments.rest(), [&](const std::string& path) {
-    return write_to_output(session, path, start, accept_of(arguments));
+    return write_to_output(session, path, start, accept_for_printing(arguments, session.out()));
   });
 }
 
@@ -26,8 +26,8 @@ const Command kCat{
     .help =
         "Writes the bytes unchanged and adds nothing. Of a file with a retention policy,\n"
         "it writes the part that is still kept.\n"
-        "The command fails if a file is being rewritten, or changes during the read other\n"
-        "than by growing.\n"
+        "If a file is being rewritten, or changes during the read other than by growing,\n"
+        "the command writes what it has read and then fails with status 4.\n"
         "Example: cat /logs/today | grep error",
     .options = {{0, "offset", "N", "start at this byte offset"}, kIncompleteOption},
     .arguments_min = 1,

@@ -86,7 +86,7 @@ Result<int> run_records(Session& session, const Arguments& arguments) {
     });
     return fail(std::move(ended));  // print_all() always ends with an error
   }
-  Reading reading{session, *path, *from, accept_of(arguments)};
+  Reading reading{session, *path, *from, accept_for_printing(arguments, session.out())};
   Result<> done = print_all(reading, length_prefixed);
   if (!reading.warning.empty()) session.warn(*path + " " + reading.warning);
   if (reading.source) (void)session.run_to_end<void>([&reading](Filesystem&) { return drop(reading); });
