@@ -9,6 +9,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import fsspec
 from source_package import SOURCE, ClusterTest, gfs, main, wait_for
 
 from gfs.filesystem import GfsFileSystem
@@ -101,6 +102,16 @@ class Uploads(ClusterTest):
         self.assertEqual((fs.size("/log"), fs.cat_file("/log", kept, kept + 9)), (len(content), content[kept:kept + 9]))
         self.assertRaises(gfs.Error, fs.cat_file, "/log", kept - 1, kept + 9)
         self.check_reads(content[kept:], kept)
+        for cache in "all", "blockcache", "bytes", "first", "mmap", "none":
+            with self.subTest(cache), fs.open("/log", cache_type=cache, block_size=kept + 100) as file:
+                self.assertEqual(file.read(200), content[kept:kept + 200])
+                file.seek(kept - 1)
+                self.assertRaises(gfs.Error, file.read, 9)
+        for cache in "blockcache", "filecache", "simplecache":
+            cached = fsspec.filesystem(cache, fs=fs, cache_storage=f"{self.work}/{cache}")
+            for attempt in "first", "cached":
+                with self.subTest(cache, attempt=attempt), cached.open("/log", block_size=kept + 100) as file:
+                    self.assertTrue(file.read() == content[kept:])
         self.assertEqual([one.offset for one in self.client.splits("/log", "bytes")], [kept, 2 * kept])
         self.assertTrue(b"".join(map(bytes, self.client.read_split(earlier[1]))) == content[kept:2 * kept])
         self.assertRaisesRegex(gfs.Error, "retention", self.client.read_split, earlier[0])

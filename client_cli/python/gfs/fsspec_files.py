@@ -6,7 +6,7 @@ import os
 import sys
 from typing import TYPE_CHECKING, Any, Self
 
-from fsspec.caching import caches
+from fsspec.caching import MMapCache, ReadAheadCache, caches
 from fsspec.spec import AbstractBufferedFile
 
 from .errors import error_of
@@ -34,12 +34,18 @@ def reopen(fs: Any, path: str, inode: int, position: int, options: dict[str, Any
 
 
 class GfsFile(AbstractBufferedFile):
-    """A file that is read in blocks. It starts at the first byte that retention has kept, and may grow."""
+    """A file that is read in blocks. It starts at the first byte that retention has kept, and may grow.
+
+    Most caches of fsspec fetch aligned blocks, which may begin before that byte. Filling the rest with zeros would store
+    them in the local copy of `blockcache::`, so a file whose start is deleted only reads ahead.
+    """
 
     def __init__(self, fs: Any, raw: RawFile, block_size: int | None, **more: Any) -> None:
         self.raw = raw
         self.details = details_of(raw.stat())
         more["size"] = self.size  # the caller's size may be that of an older file
+        if self.details["begin"] and more.get("cache_type") != "none":
+            more |= {"cache_type": "readahead", "cache_options": None}
         self._options = {"block_size": block_size, **more}
         super().__init__(fs, raw.name, "rb", block_size or "default", **more)
         self.seek(raw.tell())
@@ -50,6 +56,8 @@ class GfsFile(AbstractBufferedFile):
     def read(self, length: int | None = -1) -> bytes:
         if not self.closed and length != 0 and (length is None or length < 0 or self.tell() >= self.details["size"]):
             self._update_size()
+        if self.details["begin"] and isinstance(self.cache, MMapCache):  # `blockcache::` sets it after the open
+            self.cache = ReadAheadCache(self.blocksize, self._fetch_range, self.size)
         data: bytes = super().read(length)
         return data
 
