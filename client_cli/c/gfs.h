@@ -291,6 +291,9 @@ GFS_API int gfs_file_store_at_exit(gfs_file* file, int stores);
  * whether the program has failed. It closes the file and returns 0, but never replaces an existing file: in that case it
  * returns 1, and the replacement stays open until the process exits. An empty replacement of a file is discarded. */
 GFS_API int gfs_file_leave(gfs_file* file);
+/* Call this at the end of a worker process that leaves by _exit(), or whose status does not show that a task has failed.
+ * It closes the open files as the exit does, but never replaces an existing file. It fails if data was lost. */
+GFS_API int gfs_leave_files(void);
 
 /* ---- Records */
 /* Appends a record atomically and exactly once, and returns its offset. A missing file is created. Records are framed

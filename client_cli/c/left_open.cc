@@ -9,6 +9,7 @@
 #include <map>
 #include <mutex>
 #include <set>
+#include <utility>
 #include <vector>
 
 namespace gfs::c {
@@ -20,6 +21,8 @@ using Step = WrittenFile::Step;
 
 constexpr Duration kCleanupTime = 2s;  // the program may be failing because the cluster is down
 constexpr std::size_t kMessagesMax = 20;
+
+enum class Ending : std::uint8_t { succeeded, failed, unknown };  // of the program
 
 struct Tracked : WrittenFile {
   std::uint64_t number = 0;  // rises with each open
@@ -76,10 +79,13 @@ Task<> sync_briefly(Filesystem& filesystem, WrittenFile file) {
   (void)co_await with_deadline(executor, executor.now() + kCleanupTime, "", std::move(syncing)).outcome();
 }
 
-Task<> end_at_exit(Filesystem& filesystem, const Tracked& file, bool succeeded, bool is_newest) {
-  if (!file.replaced) return succeeded ? file.perform(filesystem, Step::close) : sync_briefly(filesystem, file);
-  if (!succeeded) return discard(filesystem, file, "the program has failed");
+Task<> end_at_exit(Filesystem& filesystem, const Tracked& file, Ending ending, bool is_newest) {
+  const bool has_failed = ending == Ending::failed;
+  if (!file.replaced) return has_failed ? sync_briefly(filesystem, file) : file.perform(filesystem, Step::close);
+  if (has_failed) return discard(filesystem, file, "the program has failed");
   if (!file.stores_at_exit) return discard(filesystem, file, "it may be incomplete");
+  if (ending == Ending::unknown && file.replaced != InodeId())
+    return discard(filesystem, file, "a worker process replaces a file only if it closes the new one");
   if (!is_newest) return discard(filesystem, file, "its path was opened again");
   return publish(filesystem, file);
 }
@@ -97,7 +103,7 @@ std::vector<std::pair<const gfs_file*, Tracked>> take_all() {
   return taken;
 }
 
-void end_all(bool succeeded) {
+void end_all(Ending ending) {
   const std::vector<std::pair<const gfs_file*, Tracked>> taken = take_all();
   std::set<std::pair<ClusterId, std::string>> places;
   std::vector<std::future<Result<>>> results;
@@ -106,9 +112,9 @@ void end_all(bool succeeded) {
     const bool is_newest = file.replaced && file.stores_at_exit && places.emplace(file.cluster, file.path).second;
     std::promise<Result<>> ended;
     results.push_back(ended.get_future());
-    file.core->start<void>([file, succeeded, is_newest](
-                               Filesystem& filesystem) { return end_at_exit(filesystem, file, succeeded, is_newest); },
-                           [ended = std::move(ended)](Result<> result) mutable { ended.set_value(std::move(result)); });
+    file.core->start<void>(
+        [file, ending, is_newest](Filesystem& filesystem) { return end_at_exit(filesystem, file, ending, is_newest); },
+        [ended = std::move(ended)](Result<> result) mutable { ended.set_value(std::move(result)); });
   }
   for (std::size_t i = 0; i < taken.size(); ++i) {
     const Result<> result = results[i].get();
@@ -118,13 +124,17 @@ void end_all(bool succeeded) {
   }
 }
 
+// Names the files that were not stored, and returns whether data was lost.
+bool report_unstored() {
+  const std::lock_guard lock(files_mutex);
+  for (const std::string& message : std::exchange(files->messages, {})) (void)std::fputs(message.c_str(), stderr);
+  return files->has_lost_data;
+}
+
 void on_process_exit(int status, void*) {
   const bool succeeded = (status & 0xff) == 0;
-  end_all(succeeded);
-  std::unique_lock lock(files_mutex);
-  for (const std::string& message : files->messages) (void)std::fputs(message.c_str(), stderr);
-  const bool has_lost_data = files->has_lost_data;
-  lock.unlock();
+  end_all(succeeded ? Ending::succeeded : Ending::failed);
+  const bool has_lost_data = report_unstored();
   if (succeeded && has_lost_data) std::exit(1);  // glibc continues with the remaining handlers
 }
 
@@ -215,4 +225,18 @@ Result<bool> leave(gfs_file* file, void (*release)(gfs_file*)) {
   return waits;
 }
 
+Result<> leave_all() {
+  if (const std::lock_guard lock(files_mutex); files == nullptr) return {};
+  end_all(Ending::unknown);
+  if (report_unstored()) return fail(Code::io_error, "a file that was left open could not be stored");
+  return {};
+}
+
 }  // namespace gfs::c
+
+int gfs_leave_files() {
+  return gfs::c::guarded([]() -> int {
+    gfs::Result<> left = gfs::c::leave_all();
+    return left ? 0 : gfs::c::note(std::move(left).error());
+  });
+}

@@ -39,5 +39,7 @@ std::optional<Result<>> untrack(const gfs_file* file);
 void store_at_exit(const gfs_file* file, bool stores);
 // Implements gfs_file_leave(). `release` frees a handle. Returns whether the file waits for the end of the process.
 Result<bool> leave(gfs_file* file, void (*release)(gfs_file*));
+// Implements gfs_leave_files().
+Result<> leave_all();
 
 }  // namespace gfs::c

@@ -16,7 +16,7 @@ import gfs.files  # noqa: E402
 # These functions manage handles, and have no counterpart in the other languages.
 PLUMBING = {"gfs_connect", "gfs_disconnect", "gfs_last_error", "gfs_version", "gfs_wake", "gfs_fd", "gfs_close",
             "gfs_calls_open", "gfs_calls_start", "gfs_calls_cancel", "gfs_calls_next", "gfs_calls_fd",
-            "gfs_calls_close", "gfs_file_begin", "gfs_file_leave", "gfs_file_store_at_exit"}
+            "gfs_calls_close", "gfs_file_begin", "gfs_file_leave", "gfs_file_store_at_exit", "gfs_leave_files"}
 
 
 def code_of(path: str) -> str:

@@ -32,6 +32,30 @@ WAYS_TO_LEAVE = {
     "asyncio": "asyncio.run(through_asyncio())",
     "fsspec": 'through_fsspec("w").write("new")',
 }
+WORKERS = """import gfs, multiprocessing, sys, threading, time
+path, method = sys.argv[1:]
+kept = []
+def leave(name, mode):
+    kept.append(gfs.Client().open(name, mode))
+    kept[-1].write("new")
+def write_late(file):
+    time.sleep(0.2)
+    with file: file.write("new")
+def work():
+    for name, mode in (path, "w"), (f"{path}-{method}-w", "w"), (f"{path}-{method}-a", "a"): leave(name, mode)
+    threading.Thread(target=write_late, args=[gfs.Client().open(f"{path}-{method}-thread", "w")]).start()
+def failing_task():
+    gfs.Client().open(path, "w").write("half")
+    1 / 0
+if __name__ == "__main__":
+    context = multiprocessing.get_context(method)
+    for target, arguments, status in (work, (), 0), (leave, (path + "-queue", "a"), 1):
+        worker = context.Process(target=target, args=arguments)
+        worker.start(); worker.join()
+        assert worker.exitcode == status
+    pool = context.Pool(1)
+    pool.apply_async(failing_task); pool.close(); pool.join()
+"""
 
 
 def setUpModule():
@@ -184,6 +208,17 @@ class LeftOpen(WithPath):
     def test_the_exit_of_a_child_stores_nothing(self):
         self.assertEqual(self.python(WAYS_TO_LEAVE["global"], "file.flush()", "if not os.fork(): sys.exit(0)",
                                      "os.wait(); sys.exit(3)"), (3, b"old"))
+
+    def test_a_worker_stores_its_files_but_replaces_none(self):
+        program = Path(self.enterContext(tempfile.TemporaryDirectory()), "workers.py")
+        program.write_text(WORKERS)
+        client.append(self.path + "-queue", b"job")
+        for method in "fork", "spawn":
+            with self.subTest(method):
+                self.assertEqual(self.outcome(sys.executable, program, self.path, method), (0, b"old"), self.errors)
+                self.assertEqual(self.errors.count(f"{self.path} was left open, and was not stored"), 2, self.errors)
+                for name in "w", "a", "thread":
+                    self.assertEqual(client.read(f"{self.path}-{method}-{name}"), b"new")
 
     def test_a_file_that_cannot_be_stored_fails_the_program(self):
         stop = "; ".join(f"os.kill({server.process.pid}, signal.SIGSTOP)" for server in cluster.chunkservers)

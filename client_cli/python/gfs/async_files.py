@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from .arguments import bytes_of, number_of, text_of
 from .calls import Handle, call
 from .completions import AsyncHandle, Request, data_of, nothing, value_of
-from .files import PIECE, begin_of, warn_of_exit
+from .files import PIECE, begin_of, close_at_end_of_worker, warn_of_exit
 from .info import Info, info_of
 from .library import Function, functions
 from .modes import APPEND, REPLACE, Mode
@@ -39,6 +39,8 @@ class AsyncFile:
             handle.closing = lambda _: None  # libgfs decides by the exit status
         else:
             handle.closing = functions()["file_leave"]
+        if mode.writes:
+            close_at_end_of_worker()
 
     def __repr__(self) -> str:
         return f"<gfs.AsyncFile {self.name!r}{' closed' if self.closed else ''}>"

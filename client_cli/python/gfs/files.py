@@ -3,6 +3,7 @@
 import atexit
 import contextlib
 import ctypes
+import functools
 import io
 import operator
 import os
@@ -121,6 +122,8 @@ class RawFile(io.RawIOBase):
         self.mode = shown_mode
         self._handle = Handle(closing_of(mode)).open("file_open", client, path, mode.how)
         self._handle.closing = functions()["file_leave"]  # in a cycle, the handle may be finalized first
+        if mode.writes:
+            close_at_end_of_worker()
         self._at = self._size(self._handle) if mode.how == APPEND else begin_of(self._handle)
 
     def __repr__(self) -> str:
@@ -393,6 +396,40 @@ def flush_writers() -> None:
 
 
 os.register_at_fork(after_in_child=writers.clear)
+
+
+def close_at_end_of_worker() -> None:
+    """A worker of multiprocessing may leave by os._exit(), and that of a pool has status 0 even after a failed task. Its
+    files are therefore closed before the exit, and replace nothing."""
+    multiprocessing = sys.modules.get("multiprocessing.process")
+    if multiprocessing and multiprocessing.parent_process():
+        add_worker_finalizer(os.getpid())
+
+
+@functools.cache
+def add_worker_finalizer(_process: int) -> None:
+    from multiprocessing.util import Finalize
+
+    def finalize() -> None:
+        if threading.main_thread().is_alive():  # older versions of Python wait for the threads only afterwards
+            threading.Thread(target=end_worker, name="gfs close", daemon=False).start()
+        else:
+            end_worker()
+
+    Finalize(None, finalize, exitpriority=-sys.maxsize)
+
+
+def end_worker() -> None:
+    """Close the files that a worker has left open, once its other threads can no longer use them."""
+    this = threading.current_thread()
+    while others := [one for one in threading.enumerate() if one is not this and not one.daemon and one.is_alive()]:
+        others[0].join()
+    flush_writers()
+    if functions()["leave_files"]() < 0:
+        for stream in sys.stdout, sys.stderr:
+            with contextlib.suppress(AttributeError, OSError, ValueError):
+                stream.flush()
+        os._exit(1)
 
 
 def buffered(file: RawFile, size: int) -> ReadFile | WriteFile:

@@ -96,6 +96,7 @@ FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "file_drop": (c_int, [c_void_p]),
     "file_leave": (c_int, [c_void_p]),
     "file_store_at_exit": (c_int, [c_void_p, c_int]),
+    "leave_files": (c_int, []),
     "next": (c_int, [c_void_p, POINTER(CMessage), c_int]),
     "stop": (None, [c_void_p]),
     "done": (c_int, [c_void_p, POINTER(CMessage)]),
