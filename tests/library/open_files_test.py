@@ -13,6 +13,7 @@ from pathlib import Path
 
 from source_package import SOURCE, Cluster, gfs, main
 
+from gfs.files import PIECE
 from gfs.filesystem import GfsFileSystem
 from harness import SLOW
 
@@ -76,6 +77,20 @@ class WithPath(unittest.TestCase):
     def setUp(self):
         self.path = "/" + self.id().rsplit(".", 1)[1]
         self.addCleanup(signal_servers, signal.SIGCONT)
+
+
+class WholeReads(WithPath):
+
+    def test_sizes_around_the_first_piece(self):
+        async def read_with_asyncio():
+            async with gfs.AsyncClient() as other:
+                return await other.read(self.path)
+
+        data = os.urandom(PIECE + 10)
+        for size in 0, 1, PIECE, PIECE + 10:
+            client.put(self.path, data[:size])
+            self.assertTrue(client.read(self.path) == asyncio.run(read_with_asyncio()) == data[:size], size)
+            self.assertTrue(client.read(self.path, 3) == data[3:size], size)
 
 
 class AppendMode(WithPath):

@@ -75,6 +75,13 @@ assert.deepEqual(await gfs.read("/c/text", 5 * 2 ** 30 - 3), Buffer.alloc(3));
 await gfs.truncate("/c/text", totalmem() + 1);
 await assert.rejects(gfs.get("/c/text"), /more than a Buffer holds/);
 
+// A whole read takes its first 4 MiB before it asks for the size.
+for (const size of [0, 4 << 20, (4 << 20) + 10]) {
+  const data = Buffer.alloc(size, "seven b");
+  await gfs.put("/c/text", data);
+  assert(data.equals(await gfs.get("/c/text")) && data.subarray(3).equals(await gfs.read("/c/text", 3)));
+}
+
 // Open files.
 const file = await gfs.open("/c/handle", "wx");
 await file.write("hello ");
