@@ -115,7 +115,7 @@ TEST_F(MountCosts, CreatingALog) {
 
 TEST_F(MountCosts, TheFirstAppendToAPackedFile) {
   for (int i = 0; i < 4 * kRepeats; ++i) ASSERT_TRUE(world.run(store(std::to_string(i), 10), 60s));
-  EXPECT_EQ(costs_of([this](int round) { return add_line(std::to_string(round)); }), "syncs 12, round trips 18");
+  EXPECT_EQ(costs_of([this](int round) { return add_line(std::to_string(round)); }), "syncs 12, round trips 17");
 }
 
 // The mount saves round trips by reading the start of a packed file itself.
@@ -137,7 +137,7 @@ TEST_F(MountCosts, ASmallFileAfterItsPackWasClosed) {
     co_await store(std::to_string(round), 10);
     co_await add_line(std::to_string(round));
   };
-  EXPECT_EQ(costs_of(both), "syncs 18, round trips 33");
+  EXPECT_EQ(costs_of(both), "syncs 18, round trips 32");
 }
 
 // The writes and syncs of SQLite for a new database, 20 commits, and the checkpoint when it is closed.
