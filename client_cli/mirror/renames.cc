@@ -114,8 +114,10 @@ Task<> Renames::drop_old_name(std::string name, InodeId inode) {
 
 Task<bool> Renames::is_copy_of(Entry there, ClusterFile& file) {
   if (there.type != FileType::file || !there.special.empty()) co_return false;
-  if (file.info().appends) co_return co_await is_start_of(context_.target, there.name, file, false);
-  co_return transfer::same_content(entry_of("", file.info()), there);
+  if (!file.info().appends) co_return transfer::same_content(entry_of("", file.info()), there);
+  // A copy that cannot be compared follows its log, so that the LogShipper keeps it and --delete does not remove it.
+  const Likeness likeness = co_await compare_with_log(context_.target, there.name, file, false);
+  co_return likeness != Likeness::different;
 }
 
 }  // namespace gfs::mirror

@@ -9,6 +9,7 @@
 #include "client_cli/client/addresses.h"
 #include "client_cli/client/log_copy.h"
 #include "client_cli/client/record_format.h"
+#include "client_cli/mirror/copy/log_comparison.h"
 #include "client_cli/mirror/disk/mirror_disk.h"
 #include "client_cli/mirror/fetch/fetch_back.h"
 #include "client_cli/mirror/mirror.h"
@@ -97,9 +98,21 @@ struct LogMirrors : ClusterTest {
     run(file.save());
   }
 
-  std::string on_disk() const {
+  // Continues both copies as a running mirror does, which has the log open and so need not compare it.
+  void ship_without_comparing() {
+    for (const bool to_disk : {false, true}) {
+      const auto into = target(to_disk);
+      const auto log = run(transfer::ClusterFile::open(*filesystem, "/d/log", mirror::positions_in(*into)));
+      const auto copy = run(into->open_log("log"));
+      for (client::Written piece; !(piece = run(client::read_log(log->file(), copy->end()))).bytes.empty();)
+        run(copy->append(piece));
+      run(copy->sync());
+    }
+  }
+
+  std::string on_disk(const std::string& name = "log") const {
     std::ostringstream bytes;
-    bytes << std::ifstream(disk + "/copy/log").rdbuf();
+    bytes << std::ifstream(disk + "/copy/" + name).rdbuf();
     return std::move(bytes).str();
   }
   std::string in_cluster(const std::string& path) {
@@ -111,6 +124,22 @@ struct LogMirrors : ClusterTest {
     EXPECT_TRUE(on_disk() == expected) << on_disk().size() << " instead of " << expected.size();
     EXPECT_TRUE(in_cluster("/copy/log") == expected);
     EXPECT_FALSE(said.contains("old copy")) << said;
+  }
+  // Both mirrors copy the retained part afresh. Returns the old copies that they have kept, with the cluster's first.
+  std::vector<std::string> expect_new_copies(const std::string& name = "log") {
+    const std::string retained = in_cluster("/d/" + name);
+    std::vector<std::string> kept;
+    for (const bool to_disk : {false, true}) {
+      EXPECT_EQ(mirror_once(to_disk), retained.size()) << said;
+      const auto into = target(to_disk);
+      for (const transfer::Entry& entry : run(into->list(mirror::kKeptName, "")).entries) {
+        if (entry.is_plain_file()) kept.push_back(to_disk ? on_disk(entry.name) : in_cluster("/copy/" + entry.name));
+      }
+    }
+    EXPECT_TRUE(on_disk(name) == retained && in_cluster("/copy/" + name) == retained);
+    EXPECT_TRUE(said.contains("retains no byte of its copy") && said.contains("expired before they were copied"))
+        << said;
+    return kept;
   }
 
   std::string disk = (std::filesystem::temp_directory_path() / "gfs-log-mirrors-XXXXXX").string();
@@ -134,8 +163,7 @@ TEST_F(LogMirrors, MissedRecordsLeaveNoZeros) {
   expect_copies(first, first.size());
   append(50);
   const std::uint64_t begin = expire_all_but(kChunk);
-  expect_copies(first + content.substr(begin), content.size() - begin);
-  EXPECT_TRUE(said.contains("expired before they were copied")) << said;
+  ship_without_comparing();
   const std::uint64_t size = content.size();
   append(kPerChunk);
   expect_copies(first + content.substr(begin), content.size() - size);
@@ -144,6 +172,49 @@ TEST_F(LogMirrors, MissedRecordsLeaveNoZeros) {
   mirror::Totals totals;
   run(mirror::fetch_back(options(true), *filesystem, *target(true), totals));
   EXPECT_TRUE(in_cluster("/d/log") == first + content.substr(begin));
+}
+
+TEST_F(LogMirrors, ALogNeverContinuesTheCopyOfAnotherFile) {
+  ASSERT_TRUE(put("/d/log", "another file"));
+  for (const bool to_disk : {false, true}) mirror_once(to_disk);
+  run(filesystem->remove("/d/log"));
+  append(45);
+  expire_all_but(kChunk);
+  EXPECT_TRUE(expect_new_copies() == std::vector<std::string>(2, "another file"));
+}
+
+TEST_F(LogMirrors, ALogThatWasEmptiedDoesNotContinueItsCopy) {
+  append(15);
+  expect_copies(content, content.size());
+  const std::string first = content;
+  run(filesystem->truncate("/d/log", 0));
+  append(45);
+  expire_all_but(kChunk);
+  EXPECT_TRUE(expect_new_copies() == std::vector(2, first));
+}
+
+TEST_F(LogMirrors, TheOvertakenCopyOfARenamedLogIsKept) {
+  append(15);
+  expect_copies(content, content.size());
+  const std::string first = content;
+  append(40);
+  expire_all_but(kChunk);
+  run(filesystem->rename("/d/log", "/d/rotated"));
+  EXPECT_TRUE(expect_new_copies("rotated") == std::vector(2, first));
+}
+
+TEST_F(LogMirrors, AFetchKeepsACopyThatItCannotCompare) {
+  ASSERT_TRUE(put("/d/log", "another file"));
+  mirror_once(true);
+  run(filesystem->remove("/d/log"));
+  append(45);
+  const std::uint64_t begin = expire_all_but(kChunk);
+  mirror::Totals totals;
+  run(mirror::fetch_back(options(true), *filesystem, *target(true), totals));
+  EXPECT_TRUE(in_cluster("/d/log") == content.substr(begin));
+  ASSERT_TRUE(said.contains(" /") && said.ends_with("\n")) << said;
+  const std::size_t kept = said.rfind(" /") + 1;
+  EXPECT_EQ(get(said.substr(kept, said.size() - 1 - kept)), "another file") << said;
 }
 
 TEST_F(LogMirrors, OldCopiesContinueInTheMiddleOfALog) {
@@ -173,13 +244,13 @@ TEST_F(LogMirrors, OldCopiesOfARetainedPartLoseTheirHole) {
   expect_copies(content.substr(begin), content.size() - size);
 }
 
-TEST_F(LogMirrors, OldCopiesThatRetentionHasOvertakenContinue) {
+TEST_F(LogMirrors, OldCopiesThatRetentionHasOvertakenAreKept) {
   append(25);
   mirror_as_before();
-  const std::string first = content;
+  const std::vector<std::string> old{content, on_disk()};
   append(40);
-  const std::uint64_t begin = expire_all_but(kChunk);
-  expect_copies(first + content.substr(begin), content.size() - begin);
+  expire_all_but(kChunk);
+  EXPECT_TRUE(expect_new_copies() == old);
 }
 
 TEST_F(LogMirrors, AFetchRecognizesAnOldCopy) {

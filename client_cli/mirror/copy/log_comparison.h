@@ -15,7 +15,12 @@ Positions positions_in(const Target& target);
 std::uint64_t tail_start(const ClusterFile& log, std::uint64_t end);
 inline constexpr std::uint64_t kLogTail = 4096;
 
-// Whether the target's file `name` is a beginning of the log. Only both ends are compared, unless `thorough`.
-Task<bool> is_start_of(Target& target, std::string name, ClusterFile& log, bool thorough);
+enum class Likeness : std::uint8_t {
+  start,      // the file is a beginning of the log
+  different,  // it has other bytes, or more
+  unknown,    // it ends before the log's retained part, so it may be the copy of any file that has had this name
+};
+// Compares the target's file `name` with the log. Only both ends are compared, unless `thorough`.
+Task<Likeness> compare_with_log(Target& target, std::string name, ClusterFile& log, bool thorough);
 
 }  // namespace gfs::mirror

@@ -23,7 +23,7 @@ constexpr Duration kSettleEvery = 3s;
 }  // namespace
 
 // A second mirror may extend the copy beyond the size at which the source was opened, so a mismatch is checked twice.
-Task<std::optional<bool>> LogShipper::open_source(std::optional<Entry> there, Doubt doubt) {
+Task<std::optional<Likeness>> LogShipper::open_source(std::optional<Entry> there, Doubt doubt) {
   for (int attempt = 0; attempt < 2; ++attempt) {
     source_ = co_await open_log();
     if (!source_ || !source_->info().appends) co_return std::nullopt;
@@ -33,9 +33,11 @@ Task<std::optional<bool>> LogShipper::open_source(std::optional<Entry> there, Do
     const std::uint64_t known = revision_ = compared == compared_.end() ? 0 : compared->second;
     revision_ = co_await read_revision();
     if (revision_ != known) doubt = Doubt::changed;
-    if (!there || co_await is_start_of(context_.target, name_, *source_, doubt != Doubt::none)) co_return true;
+    if (!there) co_return Likeness::start;
+    const Likeness likeness = co_await compare_with_log(context_.target, name_, *source_, doubt != Doubt::none);
+    if (likeness != Likeness::different) co_return likeness;
   }
-  co_return false;
+  co_return Likeness::different;
 }
 
 Task<std::uint64_t> LogShipper::read_revision() {
@@ -53,12 +55,12 @@ Task<Copied> LogShipper::copy(Doubt doubt, bool is_damaged) {
   Target& target = context_.target;
   const std::optional<Entry> there = co_await target.find(name_);
   if (there && !there->is_plain_file()) co_return Copied::compare_again;
-  const std::optional<bool> opened = co_await open_source(is_damaged ? std::nullopt : there, doubt);
+  const std::optional<Likeness> opened = co_await open_source(is_damaged ? std::nullopt : there, doubt);
   if (!opened) co_return Copied::compare_again;
-  const bool continues = *opened && !(there && is_damaged);
+  const bool continues = *opened == Likeness::start && !(there && is_damaged);
   if (!continues) {
     PROBE("a mirror copied a log again from its start");
-    co_await set_aside();
+    co_await set_aside(*opened);
   }
   if (compared_.size() >= kComparedMax) compared_.clear();
   if (revision_ != 0) compared_[source_->info().inode] = revision_;
@@ -88,9 +90,17 @@ Task<Copied> LogShipper::copy(Doubt doubt, bool is_damaged) {
 }
 
 // The trash is purged, so it is no place for records that have expired at the source or were lost in its restore.
-Task<> LogShipper::set_aside() {
-  const std::string problem = context_.shown(name_) + " no longer continues its copy, and is copied again";
+Task<> LogShipper::set_aside(Likeness likeness) {
+  const bool is_overtaken = likeness == Likeness::unknown;
+  const std::string problem =
+      fmt::format("{} {}, and is copied again", context_.shown(name_),
+                  is_overtaken ? "retains no byte of its copy" : "no longer continues its copy");
   co_await context_.check_source_unchanged();
+  std::uint64_t missed = 0;
+  if (is_overtaken) {
+    const std::unique_ptr<Content> copy = co_await context_.target.read_log(name_);
+    missed = source_->begin() - std::min(source_->begin(), copy->size());
+  }
   if (source_->begin() == 0 && !context_.marker.held) {
     context_.options.warn(problem + "; the old copy goes to the trash");
     co_return co_await context_.kept.erase(name_, Deletion::to_trash);
@@ -98,6 +108,13 @@ Task<> LogShipper::set_aside() {
   const std::string kept = co_await context_.kept.keep({name_});
   co_await context_.kept.erase(name_, Deletion::working);
   context_.options.warn(fmt::format("{}; the old copy is now {} in the target", problem, kept));
+  if (missed > 0) report_missed(missed);
+}
+
+void LogShipper::report_missed(std::uint64_t bytes) {
+  context_.totals.missed += bytes;
+  context_.options.warn(
+      fmt::format("up to {} bytes of {} expired before they were copied", bytes, context_.shown(name_)));
 }
 
 Task<> LogShipper::follow() {
@@ -170,11 +187,7 @@ Task<bool> LogShipper::ship() {
     co_await check_source_has(border_offset_, border_);
     if (co_await read_revision() != revision_ || piece.offset < end())
       co_await fail(Code::unavailable, "{} was rewritten while it was copied", context_.shown(name_));
-    if (piece.missed > 0 && end() > 0) {
-      context_.totals.missed += piece.missed;
-      context_.options.warn(
-          fmt::format("up to {} bytes of {} expired before they were copied", piece.missed, context_.shown(name_)));
-    }
+    if (piece.missed > 0 && end() > 0) report_missed(piece.missed);
     co_await context_.throttle.pay(Throttle::Traffic::logs, piece.bytes.size());
     if (source_->map().locate(piece.offset).offset % context_.chunk_size() == 0) tail_.clear();
     co_await unless_sealed(sink_->append(piece));

@@ -1,7 +1,8 @@
 // LogShipper: keeps the copy of one log up to date. Its positions are those of positions_in() the target.
 //
 // The end of the copy is the only position. The copy is continued only while its first and last bytes are also in the source.
-// Otherwise the log was replaced or truncated: the old copy is set aside, and the log is copied from its start.
+// Otherwise the log was replaced or truncated, or retention has left nothing to compare. The old copy is then set aside,
+// and the log is copied from its start.
 // After a change of the revision, all bytes are compared.
 // Appends produce no events, so an active log is followed at its chunkserver. A shipper is not used after an error.
 #pragma once
@@ -31,11 +32,12 @@ class LogShipper {
   WallMs last_active() const { return last_active_; }
 
  private:
-  // Opens the source, and returns whether the copy can be continued. Returns nothing if the source is not a log.
-  Task<std::optional<bool>> open_source(std::optional<Entry> there, Doubt doubt);
+  // Opens the source, and compares the copy with it. Returns nothing if the source is not a log.
+  Task<std::optional<Likeness>> open_source(std::optional<Entry> there, Doubt doubt);
   // Waits a moment for a writer that has begun a new revision.
   Task<std::uint64_t> read_revision();
-  Task<> set_aside();
+  Task<> set_aside(Likeness likeness = Likeness::different);
+  void report_missed(std::uint64_t bytes);
   Task<std::unique_ptr<ClusterFile>> open_log() { return context_.source.open(name_, positions_in(context_.target)); }
   std::uint64_t end() const { return sink_->end(); }
   // Returns the next bytes for the copy.

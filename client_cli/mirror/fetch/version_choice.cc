@@ -188,7 +188,10 @@ Task<VersionChoice::Overlap> VersionChoice::overlap_of(Entry copy, Entry present
     positions = Positions::addresses;
   const std::unique_ptr<ClusterFile> file = co_await source_.open(present.name, positions);
   if (!file || (!from_.has_chunks() && content->begin() > file->begin())) co_return Overlap::none;
-  if (present.log && !is_database && co_await is_start_of(from_, copy.name, *file, true)) {
+  Likeness likeness = Likeness::different;
+  if (present.log && !is_database) likeness = co_await compare_with_log(from_, copy.name, *file, true);
+  if (likeness == Likeness::unknown) co_return Overlap::none;
+  if (likeness == Likeness::start) {
     const bus::FileInfo info = co_await source_.filesystem().stat_at_master(source_.path(present.name));
     const std::uint64_t synced = positions == Positions::offsets ? info.size : info.end_address();
     co_return content->size() >= synced || file->size() > synced ? Overlap::same : Overlap::copy_is_prefix;

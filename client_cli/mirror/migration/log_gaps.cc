@@ -147,12 +147,12 @@ Task<> convert_old_copy(Context& context, Staging& staging, Entry copy, ClusterF
   // The ends of a log of equal records can match in both ways, so its padding is looked at first.
   if (!co_await has_padded_records(*content, context.chunk_size())) {
     if (copy.size <= map.begin()) co_return;
-    if (co_await is_start_of(context.target, copy.name, log, false)) co_return;
+    if (co_await compare_with_log(context.target, copy.name, log, false) == Likeness::start) co_return;
   }
   const std::unique_ptr<ClusterFile> by_address = co_await context.source.open(copy.name, Positions::addresses);
   if (!by_address || by_address->info().inode != log.info().inode || by_address->begin() != map.begin())
     co_await fail(Code::unavailable, "{} has changed while its copy was examined", context.shown(copy.name));
-  if (co_await is_start_of(context.target, copy.name, *by_address, true))
+  if (co_await compare_with_log(context.target, copy.name, *by_address, true) == Likeness::start)
     co_await remove_gaps(context, staging, std::move(copy), map);
 }
 

@@ -15,7 +15,6 @@ class Mirrors:
         self._shell, self._disk = installation.shell, installation.work / "mirror"
         centre = installation.start_cluster("centre", chunkservers=1, masters=1)
         self._key = centre.key
-        self._earlier: list[bytes] = []
         self._centre = installation.enter_context(gfs.Client(centre.address, key=centre.key))
 
     def compare(self, files: dict[str, File]) -> None:
@@ -32,16 +31,12 @@ class Mirrors:
                 self._compare_content(on_disk[name], file)
             with noting(f"the copy of {name} in the second cluster"):
                 self._compare_content(in_cluster[name], file)
-                if not file.begin or in_cluster[name] == file.retained:  # it has missed nothing in the middle
-                    self._compare_offsets(f"{COPY}/{name}", file)
-        self._earlier = [*on_disk.values(), *in_cluster.values()]
+                self._compare_offsets(f"{COPY}/{name}", file)
 
     def _compare_content(self, found: bytes, file: File) -> None:
-        """A copy keeps the bytes that retention deleted after they were copied."""
+        """A copy keeps the bytes of this file that retention deleted after they were copied."""
         kept = min(file.begin, max(0, len(found) - len(file.retained)))
-        expect_bytes(found[kept:], file.retained)
-        assert not kept or any(copy.startswith(found[:kept]) for copy in self._earlier), \
-            f"its first {kept} bytes were in no copy of the previous round"
+        expect_bytes(found, file.data[file.begin - kept:])
 
     def _compare_offsets(self, path: str, file: File) -> None:
         expect_number("the size", self._centre.stat(path).size, file.size)
