@@ -399,8 +399,8 @@ os.register_at_fork(after_in_child=writers.clear)
 
 
 def close_at_end_of_worker() -> None:
-    """A worker of multiprocessing may leave by os._exit(), and that of a pool has status 0 even after a failed task. Its
-    files are therefore closed before the exit, and replace nothing."""
+    """A worker of multiprocessing may leave by os._exit(), and that of a pool has status 0 even after a failed task.
+    Its files are therefore closed before the exit, and replace nothing."""
     multiprocessing = sys.modules.get("multiprocessing.process")
     if multiprocessing and multiprocessing.parent_process():
         add_worker_finalizer(os.getpid())

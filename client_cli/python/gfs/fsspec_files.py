@@ -36,8 +36,8 @@ def reopen(fs: Any, path: str, inode: int, position: int, options: dict[str, Any
 class GfsFile(AbstractBufferedFile):
     """A file that is read in blocks. It starts at the first byte that retention has kept, and may grow.
 
-    Most caches of fsspec fetch aligned blocks, which may begin before that byte. Filling the rest with zeros would store
-    them in the local copy of `blockcache::`, so a file whose start is deleted only reads ahead.
+    Most caches of fsspec fetch aligned blocks, which may begin before that byte. Filling the rest with zeros would
+    store them in the local copy of `blockcache::`, so a file whose start is deleted only reads ahead.
     """
 
     def __init__(self, fs: Any, raw: RawFile, block_size: int | None, **more: Any) -> None:
