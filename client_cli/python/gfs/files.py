@@ -54,7 +54,7 @@ def fetch_rest(handle: Handle, offset: int) -> bytes:
     if left <= 0:
         return first
     data: bytes = new_bytes(None, PIECE + left)
-    ctypes.memmove(data, first, PIECE)
+    ctypes.memmove(ctypes.c_char_p(data), ctypes.c_char_p(first), PIECE)
     got: int = run(read_behind_first, handle, offset, data)
     return data if got == left else data[:PIECE + got]
 

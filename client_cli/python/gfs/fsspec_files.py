@@ -40,6 +40,8 @@ class GfsFile(AbstractBufferedFile):
     store them in the local copy of `blockcache::`, so a file whose start is deleted only reads ahead.
     """
 
+    cache: Any
+
     def __init__(self, fs: Any, raw: RawFile, block_size: int | None, **more: Any) -> None:
         self.raw = raw
         self.details = details_of(raw.stat())
