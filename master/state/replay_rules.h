@@ -72,8 +72,7 @@ class ReplayRules {
   bool has_append_kinds = level_ >= 10;  // a file takes either records or raw appends
   bool counts_offsets = level_ >= 10;    // usage, events and decisions leave out the gaps of appended files
   bool counts_holes = level_ >= 10;      // usage has the holes of files, and quotas do not count them
-
-  bool settles_copies = level_ >= 10;  // a copy of a file that is being rewritten has no revision
+  bool marks_rewrites = level_ >= 10;    // a file records whether its writers have overwritten or truncated it
 };
 
 }  // namespace gfs::master

@@ -103,7 +103,6 @@ Decision MasterState::apply(const Op& op, std::uint64_t index) {
   const bool counted_holes = rules().counts_holes;
   tables_.level = level_after(tables_.level, op);
   if (rules().counts_offsets) tables_.names.stop_counting_gaps();
-  if (rules().settles_copies) tables_.names.settle_copies();
   if (rules().orders_files && !std::holds_alternative<BeginEpochOp>(op.body))
     tables_.order_lead = std::max(tables_.order_lead, shown_time_ - last_time_);
   if (MUTANT("order_by_wall_clock")) tables_.order_lead = shown_time_ - last_time_;

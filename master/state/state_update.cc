@@ -124,7 +124,7 @@ void StateUpdate::note_unmeasured(const ChunkRange& range) {
   if (unmeasured_.size() < MasterState::kDroppedMax) unmeasured_.push_back(range);
 }
 
-void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwritten, bool extends) {
+void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwritten, Content change) {
   const std::uint64_t before = names.inode(file)->size;
   resize(file, size);
   note_written(file);
@@ -133,7 +133,7 @@ void StateUpdate::resize_written(InodeId file, std::uint64_t size, bool overwrit
     return;
   }
   if (overwritten || size != before) drop_description(file);
-  if (overwritten || size != before) note_content(file, overwritten && !extends ? Content::rewritten : Content::grown);
+  if (overwritten || size != before) note_content(file, overwritten ? change : Content::grown);
   if (overwritten) events.changed(file, "changed");
   if (size > before) events.changed(file, "grown");
 }
@@ -142,12 +142,22 @@ void StateUpdate::note_content(InodeId file, Content change) {
   if (!rules().has_versions) return;
   report_change(file);
   Inode* inode = names.inodes().change(file);
-  if (change == Content::rewritten) {
+  if (change != Content::grown) {
     inode->revision = inode->revision % Inode::kRevisionMax + 1;
     tables.claims.note_rewrite(file);
+    revised_ = file;
+  }
+  if (change == Content::rewritten && rules().marks_rewrites) {
+    inode->rewritten = true;
     rewritten_ = file;
   }
   arrivals().note_changed(file);
+}
+
+void StateUpdate::forget_finished_rewrite(InodeId file) {
+  const Inode& inode = *names.inode(file);
+  if (inode.rewritten && file != rewritten_ && !inode.incomplete && !tables.claims.since(file))
+    names.inodes().change(file)->rewritten = false;
 }
 
 void StateUpdate::end_claim(InodeId file, std::uint64_t writer) {
@@ -200,12 +210,13 @@ void StateUpdate::note_source_active(InodeId directory, InodeId from) {
 
 void StateUpdate::begin_writing(InodeId file) {
   if (!rules().marks_incomplete_files || !names.inode(file)->is_regular()) return;
+  forget_finished_rewrite(file);
   set_incomplete(file, true);
   names.announce_change(file);
   note_written(file);
   if (rules().has_versions && !names.is_unfinished(file)) (void)tables.claims.hold(file, WriteClaims::kUnnamed, now);
   if (rules().records_last_writers) tables.claims.note_last_writer(file, mount);
-  if (file == rewritten_) tables.claims.note_rewrite(file);
+  if (file == revised_) tables.claims.note_rewrite(file);
   arrivals().note_incomplete(file);
 }
 

@@ -73,12 +73,17 @@ class StateUpdate : private NamespaceObserver {
   std::uint64_t holes_at(InodeId file, std::uint64_t size) const;
   // Asks the leader to measure these chunks (MasterState::take_unmeasured()).
   void note_unmeasured(const ChunkRange& range);
-  // Sets the size of a file that has been written to. `overwritten`: some of its existing bytes have changed.
-  // `extends`: they were stored again, but are the same.
-  void resize_written(InodeId file, std::uint64_t size, bool overwritten, bool extends = false);
+  enum class Content : std::uint8_t {
+    grown,      // its existing bytes are the same
+    revised,    // they may have changed, but no writer is known to be in the middle of replacing them
+    rewritten,  // a writer is replacing them
+  };
+  // Sets the size of a file that has been written to. `overwritten`: the write began below that file's size.
+  void resize_written(InodeId file, std::uint64_t size, bool overwritten, Content change);
   // Gives the file its next version.
-  enum class Content : std::uint8_t { grown, rewritten };
   void note_content(InodeId file, Content change);
+  // Precedes a claim or begin_writing(). The rewrites of earlier writers are over if all of them have closed the file.
+  void forget_finished_rewrite(InodeId file);
   void end_claim(InodeId file, std::uint64_t writer);
   // The content has changed, so the file's ETag and checksum no longer hold.
   void drop_description(InodeId file);
@@ -143,7 +148,7 @@ class StateUpdate : private NamespaceObserver {
   std::vector<DroppedChunk>& dropped_;
   std::vector<ChunkRange>& unmeasured_;
   const MasterState::Attached& attached_;
-  InodeId rewritten_;  // by this op
+  InodeId revised_, rewritten_;  // by this op
 };
 
 // invalid_argument if a value is out of range.

@@ -109,6 +109,25 @@ TEST_F(OneVersion, AGrowingFileIsReadableButNotClosed) {
   EXPECT_EQ(read_all("/f", Accept::closed), "old old more");
 }
 
+TEST_F(OneVersion, ARecordingStaysReadableIfItsSizeIsLoggedBeforeItsSync) {
+  const std::string start(2 << 20, 'a');
+  const auto writer = run(filesystem->open("/recording", Filesystem::Open::create_new)).value();
+  ASSERT_TRUE(run(writer->write(0, Bytes::of(start))));
+  ASSERT_TRUE(run(filesystem->create_snapshot("/recording", "moment")));
+  ASSERT_TRUE(run(writer->sync()));
+  for (const Duration later : {0min, 20min}) {
+    world.run_for(later);
+    EXPECT_TRUE(read_all("/recording") == start);
+  }
+}
+
+TEST_F(OneVersion, AnEarlierRewriteIsNotHeldAgainstAWriterThatOnlyExtends) {
+  ASSERT_TRUE(run(begin_writing(0, "new")->close()));
+  ASSERT_TRUE(run(begin_writing(8, "more")->sync()));
+  world.run_for(20min);
+  EXPECT_EQ(read_all("/f"), "new old more");
+}
+
 TEST_F(OneVersion, AnOpenFileNoticesGrowthAndOverwrites) {
   const auto reader = open("/f"), follower = open("/f", Accept::any);
   ASSERT_TRUE(run(begin_writing(8, "more")->close()));

@@ -48,7 +48,6 @@ Task<bus::MountLook::Reply> LookupService::look(bus::MountLook ask, bus::Caller 
   reply.takes_punches = (ask.wants & bus::MountLook::kGaps) != 0;
   if ((ask.wants & bus::MountLook::kWriteState) != 0)
     reply.writes = write_state(state_, found, state_.time_at(executor_.now()));
-  if (reply.record.read_only) reply.writes.rewritten = false;  // a snapshot is one state, which nobody will change
   reads_.release({found, ask.reader});
   if ((ask.wants & bus::MountLook::kHold) != 0 && reply.writes.known) reads_.hold({found, ask.reader}, executor_.now());
   add_room(reply.record, state_, servers_, executor_.now());

@@ -388,7 +388,6 @@ Result<MasterState> StateLoader::finish() {
   for (const InodeId file : names.inodes().select([](const Inode& inode) { return inode.appends; }))
     scan_gaps(names, state_.chunks(), state_.chunk_size(), file);
   if (state_.rules().counts_offsets) names.stop_counting_gaps();
-  if (state_.rules().settles_copies) names.settle_copies();
   for (const auto& [key, schedule] : state_.schedules().all()) {
     const auto exists = [this](InodeId head) { return state_.names().snapshots().find(head) != nullptr; };
     if (!std::ranges::all_of(schedule.snapshots, exists))

@@ -30,7 +30,9 @@ MountBatch::Applied MountBatch::set(const Step& step) {
     if (reserves) update_.prepare_extension(step.inode, step.size);
     if (reserves && step.size > before && names_.inode(step.inode)->appends && update_.rules().marks_unpadded_reserves)
       names_.inodes().change(step.inode)->unpadded = true;
-    update_.resize_written(step.inode, std::max(before, step.size), step.offset < before);
+    // A mount announces a rewrite by a claim. Without one, a primary or a snapshot may have logged these bytes first.
+    update_.resize_written(step.inode, std::max(before, step.size), step.offset < before,
+                           StateUpdate::Content::revised);
   }
   // An announcement alone must not change the ctime: programs take that for a change of the file.
   const bool only_announces = step.flags == Step::kComplete && step.attributes == bus::Attributes() &&
@@ -66,8 +68,9 @@ MountBatch::Applied MountBatch::store(const Step& step) {
       update_.tables.pack_holds.note_move(old->inode, old->begun, update_.now);
     update_.release_pack(step.base_pack);
   }
+  const bool extends = (step.flags & Step::kExtends) != 0 && step.size >= step.base_size;
   update_.resize_written(file, step.size, step.base_size > 0,
-                         (step.flags & Step::kExtends) != 0 && step.size >= step.base_size);
+                         extends ? StateUpdate::Content::grown : StateUpdate::Content::rewritten);
   update_.recount_holes(file);
   if (step.size < step.base_size) update_.tables.groups.cut(file, step.size, update_.state.index());
   set_given_attributes(file, step);

@@ -249,6 +249,7 @@ std::string dump_names(const Namespace& names) {
                           found.has_atime, found.atime_ns);
     }
     if (found.incomplete) more += "  incomplete\n";
+    if (found.rewritten) more += "  rewritten\n";
     if (found.written != 0) more += fmt::format("  written {} by {}\n", +found.written, +found.writer);
     if (found.order != 0) more += fmt::format("  order {}\n", +found.order);
     if (found.append_kind != bus::AppendKind::unknown)

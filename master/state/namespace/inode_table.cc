@@ -14,6 +14,7 @@ constexpr int kAppendKindShift = 2;       // in the same byte
 constexpr std::uint16_t kNoMode = 0xffff;
 constexpr std::uint32_t kTimed = 1u << 31;
 constexpr std::uint8_t kHasAtime = 0x80, kIncomplete = 0x40, kHasWritten = 0x20, kHasOrder = 0x10, kHasRevision = 0x08;
+constexpr std::uint32_t kRewritten = 1u << 31;  // with the revision
 constexpr int kWriterBits = 20;
 constexpr std::size_t kPieceMin = 16 << 10;  // of attributes, in bytes
 
@@ -217,7 +218,7 @@ bool InodeTable::FrozenDetails::next(std::string& piece) {
       if (inode->has_atime) put(piece, static_cast<std::uint64_t>(inode->atime_ns));
       if (inode->written != 0) put(piece, static_cast<std::uint64_t>(inode->written) << kWriterBits | inode->writer);
       if (inode->order != 0) put(piece, static_cast<std::uint64_t>(inode->order));
-      if (inode->revision != 0) put(piece, static_cast<std::uint32_t>(inode->revision));
+      if (inode->revision != 0) put(piece, std::uint32_t{inode->revision} | (inode->rewritten ? kRewritten : 0));
     }
   }
   return !piece.empty();
@@ -247,7 +248,8 @@ Result<> InodeTable::load_details(std::string_view piece) {
     inode->incomplete = (flags & kIncomplete) != 0;
     inode->atime_ns = atime_ns;
     inode->order = order;
-    inode->revision = revision;
+    inode->revision = revision & ~kRewritten;
+    inode->rewritten = (revision & kRewritten) != 0;
     inode->written = written >> kWriterBits;
     inode->writer = static_cast<std::uint32_t>(written % (1 << kWriterBits));
   }

@@ -44,7 +44,9 @@ struct Inode {
   Special special : 3 = Special::none;  // `size` is then the device number, or the inode that a further name refers to
   std::uint8_t replicas = 0;            // files: goal
   std::uint32_t chunks = 0;             // files: highest chunk index + 1
-  std::uint32_t page : 29 = 0;          // of the entry map, with its name; derived from the entries
+  std::uint32_t page : 28 = 0;          // of the entry map, with its name; derived from the entries
+  // From log level 10 on: a writer has overwritten or truncated the file. It counts only while the file is being written.
+  bool rewritten : 1 = false;
   bus::AppendKind append_kind : 2 = bus::AppendKind::unknown;  // with `appends`, from log level 10 on
   bool unpadded : 1 = false;  // with `appends`, from log level 8 on: a truncation has extended it beyond its chunks
   std::uint64_t size = 0;     // files: as of the last fsync or close; directories: entries; links: of the target
@@ -162,7 +164,8 @@ class InodeTable {
   FrozenAttributes freeze_attributes() const;
   // The fields of log level 6: rows of {inode u64, special u8 (the top bits: `has_atime`, `incomplete`, has `written`),
   // ctime u64, atime u64 if it has one, and written << 20 | writer u64 if it has that}, only of inodes that have some.
-  // From level 8 on, the next two bits say that `order` u64 and `revision` u32 follow.
+  // From level 8 on, the next two bits say that `order` u64 and `revision` u32 follow. The top bit of
+  // that one is `rewritten`.
   class FrozenDetails {
    public:
     bool next(std::string& piece);

@@ -209,9 +209,6 @@ class Namespace {
   void set_holes(InodeId file, std::uint64_t holes);
   // From now on gaps do not count as usage (ReplayRules::counts_offsets).
   void stop_counting_gaps();
-  // As ReplayRules::settles_copies.
-  void settle_copies() { settles_copies_ = true; }
-  bool settles_copies() const { return settles_copies_; }
   InodeId add(const Place& place, Inode inode, WallMs now);
   // Gives a name to an inode that has none; removes the name.
   void attach(const Place& place, InodeId id, WallMs now);
@@ -254,7 +251,6 @@ class Namespace {
   FurtherNames further_names_;
   Gaps gaps_;
   bool counts_gaps_ = true;
-  bool settles_copies_ = false;
   std::unordered_map<std::uint64_t, Usage> usage_;  // by directory, without empty ones; for look-ups only
 };
 

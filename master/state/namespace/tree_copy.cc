@@ -150,7 +150,7 @@ InodeId copy_inode(Namespace& names, InodeId source, InodeId parent) {
   inode.parent = parent;
   inode.chunks = 0;
   // No writer will ever close the copy, so readers must not take it for one that is being rewritten.
-  if (inode.incomplete && names.settles_copies()) inode.revision = 0;
+  inode.rewritten = false;
   if (inode.type == FileType::directory) inode.size = 0;
   const InodeId copy = names.inodes().add(inode);
   if (inode.type == FileType::link) names.links().add(copy, names.links().find(source));

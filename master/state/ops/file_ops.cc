@@ -66,8 +66,13 @@ Decision apply_op(StateUpdate& update, const SetSizeOp& op) {
   const std::uint64_t size = std::max(inode->size, std::min(op.size, update.state.size_max()));
   const WallMs order = order_of(*inode);
   // LocateForWrite assumes an overwrite, but a claim has already said whether it is one.
-  const bool is_claimed = op.evidence.is_location_request() && update.tables.claims.since(op.inode);
-  update.resize_written(op.inode, size, op.changed && inode->size > 0, is_claimed);
+  const bool is_claimed = update.tables.claims.since(op.inode).has_value();
+  using enum StateUpdate::Content;
+  StateUpdate::Content change = op.evidence.is_location_request() && is_claimed ? grown : revised;
+  // A report is no proof of a rewrite: the size may include its bytes because a primary or a snapshot has logged them.
+  // Only a client that never claims writes to a complete file without a claim.
+  if (op.writing && !is_claimed && !inode->incomplete) change = rewritten;
+  update.resize_written(op.inode, size, op.changed && inode->size > 0, change);
   if (op.evidence.is_of_lost_log()) {
     order_before_restore(update, op.inode, order);
     if (op.changed) note_lost_overwrite(update, op.inode, order);
@@ -144,7 +149,7 @@ Decision apply_op(StateUpdate& update, const TruncateOp& op) {
   update.resize(op.inode, length);
   if (last && last->stored) update.note_unmeasured({op.inode, whole, first});
   if (length < before || loses_content) {
-    update.note_content(op.inode, StateUpdate::Content::rewritten);
+    update.note_content(op.inode, op.by_inode() ? StateUpdate::Content::rewritten : StateUpdate::Content::revised);
   } else if (length > before) {
     update.note_content(op.inode, StateUpdate::Content::grown);
   }

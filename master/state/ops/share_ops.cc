@@ -69,7 +69,8 @@ Decision apply_op(StateUpdate& update, const ShareChunksOp& op) {
     decision.files = place.index;
   }
   update.names.change(op.inode)->touch(update.shown);
-  update.resize_written(op.inode, std::max(before.size, op.offset + op.size), op.offset < before.size);
+  update.resize_written(op.inode, std::max(before.size, op.offset + op.size), op.offset < before.size,
+                        StateUpdate::Content::rewritten);
   if (op.offset < before.size) update.recount_holes(op.inode);
   update.begin_writing(op.inode);
   return decision;

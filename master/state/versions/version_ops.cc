@@ -39,7 +39,7 @@ bus::WriteState write_state(const MasterState& state, InodeId file, WallMs now) 
           true,
           now - since,
           now - std::max(since, written),
-          claimed ? state.claims().rewrites(file) : inode.revision != 0};
+          inode.appends ? state.claims().rewrites(file) : inode.rewritten};
 }
 
 Decision apply_op(StateUpdate& update, const ClaimFileOp& op) {
@@ -55,6 +55,7 @@ Decision apply_op(StateUpdate& update, const ClaimFileOp& op) {
   if (Result<> there = update.state.check_changeable_file(ask.inode); !there) return refusal(std::move(there).error());
   if (ask.opening && count_live_names(update.names, ask.inode) == 0)
     return refusal(Code::not_found, fmt::format("file {} was removed", ask.inode));
+  update.forget_finished_rewrite(ask.inode);
   if (!update.tables.claims.hold(ask.inode, ask.writer, update.now))
     return refusal(Code::too_large, fmt::format("{} files are being written, which is the limit", WriteClaims::kMax));
   update.arrivals().note_claims_changed(ask.inode);
