@@ -102,7 +102,8 @@ Status status_of(NodeId node, const bus::InodeRecord& record, User owner, Durati
   status.gid = value_or(attributes.gid, owner.gid);
   status.device = record.device;
   status.size = record.size;
-  status.stored = record.size - std::min(record.size, record.holes);
+  // The deleted start of a log must not look like a hole: `tar --sparse` then ignores the errors of its reads.
+  status.stored = record.size - (record.begin > hidden_bytes(record) ? 0 : std::min(record.size, record.holes));
   status.mtime = timespec_of(mtime_ms * kNsPerMs + attributes.mtime_ns);
   status.atime = record.atime_ns == bus::InodeRecord::kNoTime ? status.mtime : timespec_of(record.atime_ns);
   status.ctime = record.ctime_ns == 0 ? status.mtime : timespec_of(record.ctime_ns);

@@ -1,6 +1,8 @@
 // What a mount and an object show of a log whose start retention has deleted.
 #include "client_cli/client/objects/objects.h"
+#include "client_cli/s3/protocol/conditions.h"
 #include "client_cli/s3/protocol/description.h"
+#include "client_cli/s3/protocol/text.h"
 #include "tests/sim_checkers/mount_fixture.h"
 
 namespace gfs::sim::mounts {
@@ -42,6 +44,7 @@ struct ExpiredStart : MountFixture {
 TEST_F(ExpiredStart, AMountFailsReadsBeforeTheBeginAndKeepsTheOffsets) {
   file = world.run(calls().open("log", Access::read), 60s).value();
   EXPECT_EQ(world.run(file->status(), 60s).value().size, content.size());
+  EXPECT_EQ(world.run(file->status(), 60s).value().stored, content.size()) << "tar would search for a hole";
   EXPECT_EQ(world.run(file->read(0, 10), 60s).error().code, Code::not_kept);
   EXPECT_EQ(world.run(file->seek(0, false), 60s).value(), 0u) << "cp would write zeros for a hole";
   EXPECT_EQ(world.run(file->read(content.size() - 3, 10), 60s).value(), "zzz");
@@ -54,6 +57,8 @@ TEST_F(ExpiredStart, AnObjectIsTheRetainedPart) {
   const bus::ListObjects::Entry listed = world.run(objects.list({.top = kTop}), 60s).value().entries.at(0);
   EXPECT_EQ(listed.size, object.size);
   EXPECT_EQ(s3::etag_of(listed), s3::etag_of(object));
+  const s3::Fields resumed{{"if-unmodified-since", s3::http_date(listed.mtime_ms)}};
+  EXPECT_EQ(s3::evaluate(resumed, s3::etag_of(listed), s3::last_change_of(listed)), s3::Precondition::failed);
   bus::ListObjects::Entry later = listed;
   ++later.begin;
   EXPECT_NE(s3::etag_of(later), s3::etag_of(listed));

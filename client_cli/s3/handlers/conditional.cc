@@ -12,7 +12,7 @@ Task<Expectation> check_conditions(Call& call, std::string key, Fields headers) 
                                                       : call.find_object(call.target.bucket, key);
   const Object present = co_await std::move(finding);
   const bool exists = present.kind != Object::Kind::missing;
-  if (exists && evaluate(headers, etag_of(present), present.mtime_ms) != Precondition::holds)
+  if (exists && evaluate(headers, etag_of(present), last_change_of(present)) != Precondition::holds)
     co_await reject(kPreconditionFailed, "a condition of the request does not hold");
   co_return MUTANT("condition_in_gateway") ? Expectation() : Expectation{exists, present.version};
 }

@@ -37,7 +37,7 @@ Result<std::optional<Extent>> choose_extent(const Call& call, const Object& obje
     return *part;
   }
   const std::string_view known = call.header("if-range");
-  if (!known.empty() && known != etag_of(object) && known != http_date(object.mtime_ms)) return std::nullopt;
+  if (!known.empty() && known != etag_of(object) && known != http_date(last_change_of(object))) return std::nullopt;
   return parse_range(call.header("range"), object.size);
 }
 
@@ -71,7 +71,7 @@ Task<HttpResponse> respond_with(Call& call, Object object) {
   const Description description = Description::decode(object.description).value_or(Description());
   HttpResponse response{.length = object.size};
   response.headers = co_await object_headers(call, object, description);
-  const Precondition condition = evaluate(call.http.headers, response.headers["etag"], object.mtime_ms);
+  const Precondition condition = evaluate(call.http.headers, response.headers["etag"], last_change_of(object));
   if (condition == Precondition::failed)
     co_await reject(kPreconditionFailed, "a condition of the request does not hold");
   if (condition == Precondition::not_modified) {

@@ -170,7 +170,7 @@ Task<Object> find_copy_source(Call& call) {
   const bus::WriteState& writes = source.content->found().writes;
   if (writes.being_written && !source.appends && writes.quiet_ms < to_ms(client::kQuietMax))
     co_await fail(Code::unavailable, "{} is being written", source.key);
-  if (evaluate(call.http.headers, etag_of(source), source.mtime_ms, "x-amz-copy-source-") != Precondition::holds)
+  if (evaluate(call.http.headers, etag_of(source), last_change_of(source), "x-amz-copy-source-") != Precondition::holds)
     co_await reject(kPreconditionFailed, "a condition on the source does not hold");
   co_return source;
 }

@@ -100,6 +100,11 @@ std::string etag_of(const bus::ListObjects::Entry& entry) {
   return Description{.md5 = digest(Algorithm::md5, state), .parts = 1}.etag();
 }
 
+WallMs last_change_of(const bus::ListObjects::Entry& entry) {
+  constexpr WallMs kEndOfYear9999 = 253'402'300'799'000;
+  return entry.begin > 0 ? kEndOfYear9999 : entry.mtime_ms;
+}
+
 Result<Fields> stored_headers(const Fields& request, std::string_view key) {
   Fields stored;
   std::size_t metadata = 0;

@@ -45,6 +45,8 @@ struct Description {
 
 // A file without a description gets an ETag that changes with the file, and that no client takes for an MD5.
 std::string etag_of(const bus::ListObjects::Entry& entry);
+// The time for conditions with a date. Retention changes an object but not its mtime, so no date fits such a log.
+WallMs last_change_of(const bus::ListObjects::Entry& entry);
 // Selects and checks the content headers and user metadata of a request.
 Result<Fields> stored_headers(const Fields& request, std::string_view key = {});
 bool is_header_value(std::string_view text);
