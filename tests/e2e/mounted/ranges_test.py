@@ -8,7 +8,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).parents[1]))
 import mounts  # noqa: E402
-from harness import ClusterTest, main  # noqa: E402
+from harness import ClusterTest, main, wait_for  # noqa: E402
 
 KIB, MIB = 1 << 10, 1 << 20
 CHUNK = 64 * MIB
@@ -30,7 +30,7 @@ class Ranges(ClusterTest):
 
     def stored(self):
         """The space of the replicas on each of the three chunkservers."""
-        return sum(path.stat().st_blocks * 512 for path in self.replicas()) / 3
+        return sum(path.stat().st_blocks * 512 for path in self.replicas()) // 3
 
     def write_sparse(self, name, offsets, size):
         with open(self.top / name, "wb", 0) as file:
@@ -147,6 +147,8 @@ class Ranges(ClusterTest):
                 os.copy_file_range(source.fileno(), target.fileno(), 1 << 30)
         self.assertEqual((refusal.exception.errno, (self.top / "limited/copy").stat().st_size), (errno.EDQUOT, 0))
 
+        probe = ["sh", "-c", 'rm -f "$0" && fallocate -l 3MiB "$0"', self.top / "limited/probe"]
+        wait_for("a new master to know the free space", lambda: subprocess.run(probe).returncode != 0)
         (self.top / "limited/copy").write_bytes(b"kept")
         with self.assertRaises(subprocess.CalledProcessError):
             fallocate("--zero-range", self.top / "limited/copy", 0, 3 * MIB)
