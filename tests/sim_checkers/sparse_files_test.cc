@@ -111,6 +111,35 @@ TEST_F(SparseFiles, AThinImageDisplacesNoFileUntilItIsFilled) {
   EXPECT_TRUE(attempt(filesystem->stat("/d/image")));
 }
 
+TEST_F(SparseFiles, RetentionKeepsTheDataBeforeAHole) {
+  const auto append = [this] {
+    const auto log = must(filesystem->open_appender("/d/log"));
+    must(log->append(data(kBlock)));
+    must(log->close());
+  };
+  const auto begin_with_limit = [this](std::uint64_t bytes) {
+    must(filesystem->set_retention({"/d/log", 0, bytes}));
+    world.run_for(90s);
+    return must(filesystem->stat("/d/log")).begin;
+  };
+  append();
+  must(filesystem->truncate("/d/log", 8 * kChunk));
+  append();
+  world.run_for(10s);
+  EXPECT_EQ(begin_with_limit(2 * kChunk), 0u);
+  EXPECT_GT(begin_with_limit(1), 0u);
+}
+
+TEST_F(SparseFiles, ACloneCountsTheHolesThatWereFilledJustBefore) {
+  make_image(1);
+  world.run_for(90s);
+  must(write_and_close(open("/d/image"), 0));
+  must(filesystem->create_snapshot("/d/image", "/d/clone"));
+  must(filesystem->remove_now("/d/image"));
+  world.run_for(10s);
+  EXPECT_EQ(counted(), 2 * kBlock);
+}
+
 TEST_F(SparseFiles, ANewLeaderFindsTheHolesThatNobodyHasReported) {
   ASSERT_TRUE(put("/d/image", std::string(2 * kChunk, 'i')));
   must(filesystem->create_snapshot("/d/image", "/d/clone"));

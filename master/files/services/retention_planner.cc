@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "master/state/holes/file_holes.h"
 #include "master/state/namespace/rules.h"
 
 namespace gfs::master {
@@ -18,6 +19,20 @@ std::uint32_t old_chunks(const std::vector<Retention::Mark>& marks, WallMs until
     if (mark.time <= until) chunks = mark.chunks;
   }
   return chunks;
+}
+
+// The first chunk that must stay, so that a file with holes still stores this many bytes.
+std::uint32_t first_needed(const MasterState& state, InodeId file, std::uint32_t begin, std::uint64_t bytes) {
+  const std::uint64_t size = state.names().inode(file)->size;
+  std::uint64_t left = state.names().whole(file).stored();
+  std::uint32_t first = begin;
+  state.chunks().walk_file(file, begin, [&](std::uint32_t index, ChunkHandle handle) {
+    const std::uint64_t extent = extent_of(state, *state.chunks().find(handle), size);
+    left -= std::min(left, extent - std::min(extent, count_holes(state, file, size, index, index + 1)));
+    first = index;
+    return left >= bytes && index < begin + kLetGoAtOnce;
+  });
+  return first;
 }
 
 }  // namespace
@@ -42,7 +57,9 @@ std::optional<TrimHeadOp> plan_retention(const MasterState& state, InodeId file,
 
   const auto begin = static_cast<std::uint32_t>(retention.begin(file) / state.chunk_size());
   std::uint32_t upto = rule.age > 0 ? old_chunks(marks, now - rule.age) : 0;
-  if (const std::uint64_t size = state.size_of(file); rule.bytes > 0 && size > rule.bytes) {
+  if (rule.bytes > 0 && state.names().whole(file).holes > 0) {
+    upto = std::max(upto, first_needed(state, file, begin, rule.bytes));
+  } else if (const std::uint64_t size = state.size_of(file); rule.bytes > 0 && size > rule.bytes) {
     const std::uint64_t first_kept = state.end_address(file, size - rule.bytes + 1) - 1;
     upto = std::max(upto, static_cast<std::uint32_t>(first_kept / state.chunk_size()));
   }

@@ -26,6 +26,10 @@ Decision apply_op(StateUpdate& update, const SnapshotOp& op) {
                         place.index == 0 ? update.chunks.part(tree->files[place.file]) : std::nullopt);
     update.names.change(copy)->chunks = place.index + 1;
   }
+  // A writer may have filled holes that are not measured yet, and a clone counts against quotas.
+  for (const InodeId copy : copied->files) {
+    if (!op.named && update.names.holes().of(copy) > 0) update.note_unmeasured({copy});
+  }
   Decision decision;
   decision.info = update.state.info(copied->head, {});
   decision.files = copied->what.files;
