@@ -50,11 +50,27 @@ auto guarded(Work work) noexcept -> decltype(work()) {
   }
 }
 
+// Refuses to cut off a part of a file whose start has expired: the length of what a read returns is no size of such a file.
+// `file` must have its current size.
+Result<> check_truncation(const client::FileInfo& file, std::uint64_t size);
+
+// Tells whether the content of a file has changed.
+struct ContentMark {
+  std::uint64_t size = 0;
+  std::int64_t mtime_ms = 0;
+  std::uint32_t mtime_ns = 0;
+
+  static ContentMark of(const client::FileInfo& file) { return {file.size, file.mtime_ms, file.mtime_ns}; }
+  bool operator==(const ContentMark&) const = default;
+};
+
 // The destination of a new file: the path after resolving links, and the mode and owner of the file that it replaces.
 struct Place {
   std::string path;
   client::Filesystem::Finish how;
-  InodeId replaced = {};  // 0: the path is free
+  InodeId replaced = {};       // 0: the path is free
+  ContentMark content = {};    // of that file, as the master knows it
+  bool may_be_longer = false;  // it may have bytes that are not synced
 };
 Task<Place> place_of(client::Filesystem& filesystem, std::string path);
 // Like place_of(), when the entry at the path is already known and is not a link. `there` is nullopt if none exists.

@@ -214,6 +214,11 @@ Task<> truncate_replacement(Filesystem& filesystem, gfs_file* file, std::uint64_
 Task<> truncate_file(Filesystem& filesystem, gfs_file* file, std::uint64_t size) {
   if (file->replaces) co_return co_await truncate_replacement(filesystem, file, size);
   if (file->appends) co_await file->appends->sync();
+  if (size > 0) {
+    client::FileInfo found = co_await open_file(file).stat();
+    if (found.begin > 0) found.size = co_await current_size(file);
+    co_await c::check_truncation(found, size);
+  }
   co_await open_file(file).truncate(size);
 }
 
@@ -253,7 +258,10 @@ Task<> end_left_open(Filesystem& filesystem, gfs_file* file, c::WrittenFile::Ste
 
 gfs_file* tracked(gfs_file* file) {
   c::WrittenFile written{file->core, open_file(file).context().endpoint.cluster(), file->file->info().path};
-  if (file->replaces) written.replaced = file->replaces->replaced;
+  if (file->replaces) {
+    written.replaced = file->replaces->replaced;
+    written.replaced_content = file->replaces->content;
+  }
   written.perform = [file](Filesystem& filesystem, c::WrittenFile::Step step) {
     return end_left_open(filesystem, file, step);
   };
@@ -292,6 +300,10 @@ Task<gfs_file*> open(Filesystem& filesystem, c::Core core, std::string path, int
     co_return tracked(new gfs_file{std::move(core), std::move(file), std::nullopt});
   }
   c::Place place = co_await c::place_of(filesystem, std::move(path));
+  if (place.may_be_longer) {  // a damaged file must remain replaceable
+    const Result<client::FileInfo> measured = co_await filesystem.stat(place.path).outcome();
+    if (measured && measured->inode == place.replaced) place.content = c::ContentMark::of(*measured);
+  }
   std::shared_ptr<client::File> file = co_await filesystem.begin_file(place.path);
   co_return tracked(new gfs_file{std::move(core), std::move(file), std::move(place)});
 }
@@ -361,13 +373,19 @@ std::int64_t gfs_file_read(gfs_file* file, std::uint64_t offset, void* to, std::
 
 std::int64_t gfs_file_write(gfs_file* file, std::uint64_t offset, const void* from, std::size_t size) {
   return c::guarded([&]() -> std::int64_t {
-    return c::number_of<std::uint64_t>(file->core,
-                                       [&](Filesystem&) { return write_to(file, offset, size, c::copies_of(from)); });
+    const std::int64_t written = c::number_of<std::uint64_t>(
+        file->core, [&](Filesystem&) { return write_to(file, offset, size, c::copies_of(from)); });
+    if (written < 0) c::note_failed_write(file);
+    return written;
   });
 }
 
 std::int64_t gfs_file_append(gfs_file* file, const void* from, std::size_t size) {
-  return c::run({.on = file, .from = from, .size = size, .what = GFS_CALL_FILE_APPEND});
+  return c::guarded([&]() -> std::int64_t {
+    const std::int64_t offset = c::run({.on = file, .from = from, .size = size, .what = GFS_CALL_FILE_APPEND});
+    if (offset < 0) c::note_failed_write(file);
+    return offset;
+  });
 }
 
 std::int64_t gfs_file_begin(const gfs_file* file) {
@@ -413,7 +431,7 @@ int gfs_file_leave(gfs_file* file) {
 }
 
 int gfs_file_store_at_exit(gfs_file* file, int stores) {
-  c::store_at_exit(file, stores != 0);
+  c::store_at_exit(file, stores);
   return 0;
 }
 

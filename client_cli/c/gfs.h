@@ -204,6 +204,8 @@ GFS_API int64_t gfs_write(gfs_client* client, const char* path, uint64_t offset,
 /* Creates or atomically replaces a whole file, so readers never see partial contents. A replaced file keeps its mode
  * and owner. Concurrent puts of small files are batched. */
 GFS_API int gfs_put(gfs_client* client, const char* path, const void* from, size_t size);
+/* Shortens a file, or extends it with zeros. `size` counts the bytes before gfs_info.begin too, so the length of a read is
+ * no size of a file whose start has expired. Shortening such a file to anything but 0 fails with GFS_REFUSED. */
 GFS_API int gfs_truncate(gfs_client* client, const char* path, uint64_t size);
 
 /* One file for gfs_put_many(). */
@@ -272,7 +274,7 @@ GFS_API int64_t gfs_file_size(gfs_file* file);
 /* Like fstat(), describes the open file. The size is that of gfs_file_size(). */
 GFS_API int gfs_file_stat(gfs_file* file, gfs_info* info);
 /* Like ftruncate(), shortens the open file, or extends it with zeros. It fails with GFS_NOT_FOUND if the file was removed.
- * With GFS_REPLACE, shortening the file copies the part that remains. */
+ * It refuses what gfs_truncate() refuses. With GFS_REPLACE, shortening the file copies the part that remains. */
 GFS_API int gfs_file_truncate(gfs_file* file, uint64_t size);
 /* Syncs and closes the file. The handle is released even if this fails. With GFS_REPLACE, the existing file is kept if
  * the close fails, or if a write failed and its range was not written again successfully. Passing NULL does nothing. */
@@ -281,11 +283,13 @@ GFS_API int gfs_file_close(gfs_file* file);
 GFS_API int gfs_file_drop(gfs_file* file);
 
 /* Files that are still open when the process exits with status 0 are closed then, before the exit handlers run that were
- * registered before the first open for writing. If a file cannot be stored, or its last write has failed, the status
- * becomes 1. A replacement is discarded after any other status, or if its path was replaced or removed since the open.
+ * registered before the first open for writing. If a file cannot be stored, its last write has failed, or a write in such
+ * a handler fails, the status becomes 1. A replacement is discarded after any other status, or if its path was replaced or
+ * removed since the open. If the existing file was written to since then, it is kept, and the status becomes 1.
  * The library names each file that it has not stored on standard error.
  *
- * With `stores` 0, only gfs_file_close() publishes this replacement. The function never waits, and returns 0. */
+ * With `stores` 0, only gfs_file_close() publishes this replacement. With 2, it is also published without a close,
+ * but only if it replaces no file. The default is 1. The function never waits, and returns 0. */
 GFS_API int gfs_file_store_at_exit(gfs_file* file, int stores);
 /* Releases a handle that the program has lost without closing it. It is for destructors and finalizers, which cannot tell
  * whether the program has failed. It closes the file and returns 0, but never replaces an existing file: in that case it

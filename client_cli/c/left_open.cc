@@ -9,6 +9,7 @@
 #include <map>
 #include <mutex>
 #include <set>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -21,13 +22,16 @@ using Step = WrittenFile::Step;
 
 constexpr Duration kCleanupTime = 2s;  // the program may be failing because the cluster is down
 constexpr std::size_t kMessagesMax = 20;
+constexpr int kOnlyAtFreePath = 2;  // for gfs_file_store_at_exit()
 
 enum class Ending : std::uint8_t { succeeded, failed, unknown };  // of the program
 
 struct Tracked : WrittenFile {
   std::uint64_t number = 0;  // rises with each open
   bool stores_at_exit = true;
-  gfs_file* left = nullptr;  // the handle, once the program has lost it
+  bool replaces_at_exit = true;
+  bool has_lost_write = false;  // after the end of the process closed it; not yet reported
+  gfs_file* left = nullptr;     // the handle, once the program has lost it
   std::optional<Result<>> at_exit = {};
 
   bool has_place_of(const Tracked& other) const { return cluster == other.cluster && path == other.path; }
@@ -38,25 +42,30 @@ struct Files {
   std::uint64_t opened = 0;
   std::vector<std::string> messages;  // for the end of the process
   bool has_lost_data = false;
+  std::thread::id exiting;  // the thread that runs the exit handlers, once ours has run
 };
 
 // Never destroyed, because other threads may still open and close files while the process exits.
 constinit std::mutex files_mutex;
 constinit Files* files = nullptr;
 
-void note_unstored(const WrittenFile& file, const Error& why) {
-  const std::lock_guard lock(files_mutex);
+void note_unstored_locked(const WrittenFile& file, const Error& why) {
   files->has_lost_data = files->has_lost_data || why.code != Code::cancelled;
   if (files->messages.size() < kMessagesMax)
     files->messages.push_back(fmt::format("gfs: {} was left open, and was not stored: {}\n", file.path, why.message));
 }
 
-// `cancelled` marks a replacement that is discarded on purpose.
-Task<> discard(Filesystem& filesystem, WrittenFile file, std::string why) {
+void note_unstored(const WrittenFile& file, const Error& why) {
+  const std::lock_guard lock(files_mutex);
+  note_unstored_locked(file, why);
+}
+
+// `cancelled` marks a replacement that is discarded on purpose. Any other code fails the program.
+Task<> discard(Filesystem& filesystem, WrittenFile file, std::string why, Code code = Code::cancelled) {
   Executor& executor = filesystem.executor();
   Task<> dropping = file.perform(filesystem, Step::drop);
   (void)co_await with_deadline(executor, executor.now() + kCleanupTime, "", std::move(dropping)).outcome();
-  co_await fail(Code::cancelled, "{}", why);
+  co_await fail(code, "{}", why);
 }
 
 // A late close must not undo what has happened to the path since, as it would not on a local disk.
@@ -68,8 +77,13 @@ Task<> publish(Filesystem& filesystem, WrittenFile file) {
     co_return co_await std::move(created);
   }
   Result<client::FileInfo> there = co_await filesystem.stat_at_master(file.path).outcome();
+  if (there && (there->appends || there->incomplete)) there = co_await filesystem.stat(file.path).outcome();
   if (!there && there.error().code != Code::not_found) co_await fail(std::move(there));
   if (!there || there->inode != file.replaced) co_return co_await discard(filesystem, file, kOvertaken);
+  // Neither file has all that was written.
+  if (ContentMark::of(*there) != file.replaced_content)
+    co_return co_await discard(filesystem, file, "the existing file has changed meanwhile, and is kept",
+                               Code::conflict);
   co_await file.perform(filesystem, Step::close);
 }
 
@@ -86,6 +100,8 @@ Task<> end_at_exit(Filesystem& filesystem, const Tracked& file, Ending ending, b
   if (!file.stores_at_exit) return discard(filesystem, file, "it may be incomplete");
   if (ending == Ending::unknown && file.replaced != InodeId())
     return discard(filesystem, file, "a worker process replaces a file only if it closes the new one");
+  if (!file.replaces_at_exit && file.replaced != InodeId())
+    return discard(filesystem, file, "it may be incomplete, so only its close can replace the existing file");
   if (!is_newest) return discard(filesystem, file, "its path was opened again");
   return publish(filesystem, file);
 }
@@ -135,10 +151,23 @@ void on_process_exit(int status, void*) {
   const bool succeeded = (status & 0xff) == 0;
   end_all(succeeded ? Ending::succeeded : Ending::failed);
   const bool has_lost_data = report_unstored();
+  {
+    const std::lock_guard lock(files_mutex);
+    files->exiting = std::this_thread::get_id();
+  }
   if (succeeded && has_lost_data) std::exit(1);  // glibc continues with the remaining handlers
 }
 
-// The parent's files are not destroyed in the child, which lacks the threads of their clients.
+// A handler that is registered during the exit runs as soon as the current one returns. Other threads do not fail the
+// program, because the exit interrupts them anyway. Needs files_mutex.
+void report_lost_write(Tracked& file) {
+  if (files->exiting != std::this_thread::get_id() || !std::exchange(file.has_lost_write, false)) return;
+  note_unstored_locked(file, file.at_exit->error());
+  (void)::on_exit(on_process_exit, nullptr);
+}
+
+// The handler is not registered when the library is loaded: it would then run after the destructors of the libraries that
+// it needs. The parent's files are not destroyed in the child, which lacks the threads of their clients.
 void start_tracking() {
   {
     const std::lock_guard lock(files_mutex);
@@ -180,21 +209,44 @@ std::optional<Result<>> untrack(const gfs_file* file) {
   if (files == nullptr) return std::nullopt;
   const auto found = files->open.find(file);
   if (found == files->open.end()) return std::nullopt;
+  report_lost_write(found->second);
   if (found->second.at_exit) return found->second.at_exit;
   files->open.erase(found);
   return std::nullopt;
 }
 
-void store_at_exit(const gfs_file* file, bool stores) {
+void store_at_exit(const gfs_file* file, int stores) {
   const std::lock_guard lock(files_mutex);
   if (files == nullptr) return;
-  if (const auto found = files->open.find(file); found != files->open.end()) found->second.stores_at_exit = stores;
+  const auto found = files->open.find(file);
+  if (found == files->open.end()) return;
+  found->second.stores_at_exit = stores != 0;
+  found->second.replaces_at_exit = stores != kOnlyAtFreePath;
+}
+
+void note_failed_write(const gfs_file* file) {
+  const std::lock_guard lock(files_mutex);
+  if (files == nullptr) return;
+  const auto found = files->open.find(file);
+  if (found == files->open.end() || !found->second.at_exit) return;
+  Tracked& closed = found->second;
+  if (closed.at_exit->has_value()) {
+    closed.at_exit = fail(Code::refused,
+                          "{} lacks a write that came after the exit had closed it; register the exit handler after "
+                          "the first open for writing",
+                          closed.path);
+    closed.has_lost_write = true;
+  }
+  report_lost_write(closed);
 }
 
 Result<bool> leave(gfs_file* file, void (*release)(gfs_file*)) {
   std::unique_lock lock(files_mutex);
   const bool is_tracked = files != nullptr && files->open.contains(file);
-  if (is_tracked && files->open.at(file).at_exit) return false;
+  if (is_tracked && files->open.at(file).at_exit) {
+    report_lost_write(files->open.at(file));
+    return false;
+  }
   if (!is_tracked) {
     lock.unlock();
     release(file);

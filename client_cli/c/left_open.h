@@ -27,6 +27,7 @@ struct WrittenFile {
   ClusterId cluster;
   std::string path;
   std::optional<InodeId> replaced;  // of a replacement: the file that its path had at the open, or 0
+  ContentMark replaced_content;     // of that file, at the open
   // Both run on the client's thread, and leave the handle allocated.
   std::function<Task<>(client::Filesystem&, Step)> perform;
   std::function<bool()> is_empty;
@@ -36,7 +37,10 @@ void track(const gfs_file* file, WrittenFile written);
 // Called before a file is closed. If the end of the process has taken the file, this returns the result of that, and the
 // caller must leave the handle alone.
 std::optional<Result<>> untrack(const gfs_file* file);
-void store_at_exit(const gfs_file* file, bool stores);
+// Implements gfs_file_store_at_exit().
+void store_at_exit(const gfs_file* file, int stores);
+// If the end of the process has already closed the file, its close fails from now on, and so does the program.
+void note_failed_write(const gfs_file* file);
 // Implements gfs_file_leave(). `release` frees a handle. Returns whether the file waits for the end of the process.
 Result<bool> leave(gfs_file* file, void (*release)(gfs_file*));
 // Implements gfs_leave_files().

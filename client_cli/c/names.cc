@@ -22,6 +22,15 @@ gfs_info c::shown(const FileInfo& info) {
   return out;
 }
 
+Result<> c::check_truncation(const FileInfo& file, std::uint64_t size) {
+  if (file.begin == 0 || size == 0 || size >= file.size) return {};
+  return fail(
+      Code::refused,
+      "the first {} bytes of {} have expired, and the size counts them too, so a size of {} cuts off the newest "
+      "{} bytes; if that is intended, use `gfs-cli truncate --force`",
+      file.begin, file.path, size, file.size - size);
+}
+
 namespace {
 
 Task<bus::List::Reply> page_of(Filesystem& filesystem, std::string path, std::string after) {
@@ -102,6 +111,11 @@ Task<Returned> rename_entry(Filesystem& filesystem, Arguments given) {
 
 Task<Returned> truncate_path(Filesystem& filesystem, Arguments given) {
   std::string path = co_await filesystem.real_path(co_await given.path(), true);
+  if (given.offset > 0) {
+    FileInfo file = co_await filesystem.stat_at_master(path);
+    if (file.begin > 0 && given.offset >= file.size) file = co_await filesystem.stat(path);
+    co_await c::check_truncation(file, given.offset);
+  }
   (void)co_await filesystem.truncate(std::move(path), given.offset);
   co_return Returned{};
 }

@@ -38,7 +38,9 @@ Result<c::Place> c::place_at(std::string path, const std::optional<FileInfo>& th
   if (Result<> plain = client::refuse_special(*there); !plain) return fail(std::move(plain));
   return Place{there->path,
                {.replace = true, .attributes = {.mode = there->mode, .uid = there->uid, .gid = there->gid}},
-               there->inode};
+               there->inode,
+               ContentMark::of(*there),
+               there->appends || there->incomplete};
 }
 
 Task<c::Place> c::place_of(Filesystem& filesystem, std::string path) {
