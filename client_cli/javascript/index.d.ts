@@ -97,7 +97,7 @@ export class Client implements AsyncDisposable {
   removeTree(path: string): Promise<void>;
   /** Renames `source` to `target`. An existing file at `target` is replaced atomically, unless `replace` is false. */
   rename(source: string, target: string, options?: { replace?: boolean }): Promise<void>;
-  /** Shrinks a file, or extends it with zeros. `size` defaults to 0. */
+  /** Shrinks a file, or extends it with zeros. `size` defaults to 0. A file whose start has expired can only shrink to 0. */
   truncate(path: string, size?: number): Promise<void>;
   /** Creates a symbolic link at `path`. `target` is stored as given, and need not exist. */
   symlink(target: string, path: string): Promise<void>;

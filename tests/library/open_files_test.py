@@ -1,6 +1,9 @@
 """Append mode beside other writers, and files that a program never closes. javascript_test.py covers JavaScript."""
 
 import asyncio
+import codecs
+import contextlib
+import errno
 import io
 import os
 import signal
@@ -9,6 +12,7 @@ import sys
 import tempfile
 import threading
 import unittest
+import zipfile
 from pathlib import Path
 
 from source_package import SOURCE, Cluster, gfs, main
@@ -91,6 +95,74 @@ class WholeReads(WithPath):
             client.put(self.path, data[:size])
             self.assertTrue(client.read(self.path) == asyncio.run(read_with_asyncio()) == data[:size], size)
             self.assertTrue(client.read(self.path, 3) == data[3:size], size)
+
+
+class LikeLocalFiles(WithPath):
+
+    def test_a_seek_before_the_start_is_an_os_error(self):
+        async def seek():
+            async with gfs.AsyncClient() as other, other.open(self.path) as file:
+                await file.seek(-3, os.SEEK_END)
+
+        with client.open(self.path, "wb") as file:
+            zipfile.ZipFile(file, "w").close()
+        for open_file in client.open, GfsFileSystem().open:
+            with open_file(self.path, "rb") as file:
+                self.assertEqual(zipfile.ZipFile(file).namelist(), [])
+        client.put(self.path, b"hi")
+        with self.assertRaises(OSError) as raised:
+            asyncio.run(seek())
+        self.assertEqual(raised.exception.errno, errno.EINVAL)
+
+    def test_a_download_keeps_holes(self):
+        local = Path(self.enterContext(tempfile.TemporaryDirectory()), "sparse")
+        client.write(self.path, b"x", 1 << 20)
+        client.truncate(self.path, 2 << 20)
+        self.assertEqual(client.get(self.path, local), 2 << 20)
+        self.assertTrue(local.read_bytes() == client.read(self.path))
+        self.assertLess(local.stat().st_blocks * 512, 1 << 19)
+
+
+class FailedBlocks(WithPath):
+
+    def test_a_wrapper_that_closes_the_file_replaces_nothing(self):
+        client.put(self.path, b"old")
+        wrappers = {io.TextIOWrapper: "half", codecs.getwriter("utf-8"): "half", contextlib.closing: b"half"}
+        for wrap, data in wrappers.items():
+            for buffering in -1, 0:
+                with self.assertRaises(ZeroDivisionError), wrap(client.open(self.path, "wb", buffering)) as file:
+                    file.write(data)
+                    1 / 0
+                self.assertEqual(client.read(self.path), b"old", wrap)
+
+    def test_an_asynchronous_callback_replaces_nothing(self):
+        async def fail():
+            async with gfs.AsyncClient() as other, contextlib.AsyncExitStack() as stack:
+                file = await other.open(self.path, "wb")
+                stack.push_async_callback(file.close)
+                await file.write(b"half")
+                1 / 0
+
+        client.put(self.path, b"old")
+        self.assertRaises(ZeroDivisionError, asyncio.run, fail())
+        self.assertEqual(client.read(self.path), b"old")
+
+    def test_a_handler_can_store_a_file(self):
+        def report():
+            with io.TextIOWrapper(client.open(self.path, "wb")) as file:
+                file.write("report")
+
+        with self.assertRaises(ZeroDivisionError), contextlib.ExitStack() as stack:
+            stack.callback(report)
+            1 / 0
+        self.assertEqual(client.read(self.path), b"report")
+        file = client.open(self.path, "w")
+        try:
+            file.write("closed")
+            1 / 0
+        except ZeroDivisionError:
+            file.close()
+        self.assertEqual(client.read(self.path), b"closed")
 
 
 class AppendMode(WithPath):
@@ -185,6 +257,8 @@ class LeftOpen(WithPath):
                                      ("OBJECT", 3, b"old"), ("EXCEPTION", 0, b"old")):
             with self.subTest(how, status=status):
                 self.assertEqual(self.outcome(program, self.path, how, str(status)), (status, content), self.errors)
+        self.assertEqual(self.outcome(program, self.path, "HANDLER", "0")[0], 1)
+        self.assertIn("lacks a write", self.errors)
 
     def test_a_lost_file_appears_at_once_if_it_replaces_nothing(self):
         client.open(self.path, "w").write("new")
@@ -209,6 +283,42 @@ class LeftOpen(WithPath):
         self.assertEqual(self.python('for text in "123": client.open(path, "w").write(text)'), (0, b"3"))
         self.assertEqual(self.errors.count("RuntimeWarning"), 1, self.errors)
         self.assertEqual(self.python(WAYS_TO_LEAVE["global"], 'client.put(path, b"newer")'), (0, b"newer"))
+
+    def test_a_file_that_was_written_meanwhile_stays(self):
+        for change, content in (('with client.open(path, "a") as log: log.write(" row")', b"old row"),
+                                ('log = client.open(path, "a"); log.write(" row")', b"old row"),
+                                ('client.write(path, b"OLD", 0)', b"OLD")):
+            with self.subTest(change):
+                self.assertEqual(self.python(WAYS_TO_LEAVE["temporary"], change), (1, content), self.errors)
+                self.assertIn("has changed meanwhile", self.errors)
+        self.assertEqual(self.python('client.remove(path); client.append(path, b"job")', WAYS_TO_LEAVE["temporary"]),
+                         (0, b"new"), self.errors)
+
+    def test_a_thread_or_a_handled_exception_replaces_nothing(self):
+        task = 'def task(name): file = client.open(name, "w"); file.write("half"); 1 / 0'
+        for way in ("threading.Thread(target=task, args=[path]).start()",
+                    'threading.Thread(target=lambda file: file.write("half"), args=[client.open(path, "w")]).start()',
+                    "from concurrent.futures import ThreadPoolExecutor; kept = ThreadPoolExecutor().submit(task, path)",
+                    "threading.Thread(target=asyncio.run, args=[through_asyncio()]).start()",
+                    "try: task(path)\nexcept ZeroDivisionError: pass",
+                    "try: task(path)\nexcept ZeroDivisionError as error: print(error)",
+                    "import contextlib\nwith contextlib.suppress(ZeroDivisionError): task(path)"):
+            with self.subTest(way):
+                self.assertEqual(self.python(task, way), (0, b"old"), self.errors)
+                self.assertIn("only its close can replace", self.errors)
+        self.python(task, 'threading.Thread(target=task, args=[path + "-free"]).start()')
+        self.assertEqual(client.read(self.path + "-free"), b"half")
+        self.assertEqual(self.python("try: 1 / 0", "except ZeroDivisionError: " + WAYS_TO_LEAVE["temporary"]),
+                         (0, b"new"), self.errors)
+
+    def test_a_child_cannot_write_to_an_inherited_buffer(self):
+        for opening, error in (('file = client.open(path, "a")', "opened before fork()"),
+                               ('file = through_fsspec("a")', "closed file")):
+            with self.subTest(opening):
+                self.assertEqual(self.python(opening, 'file.write(" parent")',
+                                             'if not os.fork(): file.write(" child"); sys.exit(0)',
+                                             "assert os.wait()[1]"), (0, b"old parent"), self.errors)
+                self.assertIn(error, self.errors)
 
     def test_an_unfinished_block_replaces_nothing(self):
         self.assertEqual(self.python('def write():', '    with client.open(path, "wb", 0) as file:',

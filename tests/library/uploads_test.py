@@ -116,6 +116,12 @@ class Uploads(ClusterTest):
         self.assertTrue(b"".join(map(bytes, self.client.read_split(earlier[1]))) == content[kept:2 * kept])
         self.assertRaisesRegex(gfs.Error, "retention", self.client.read_split, earlier[0])
         self.assertRaisesRegex(gfs.Error, "retention", self.client.splits, "/log", "bytes", offset=kept - 1)
+        self.assertRaisesRegex(gfs.Error, "truncate --force", self.client.truncate, "/log", len(content) - kept)
+        with self.client.open("/log", "r+b") as file:
+            self.assertRaisesRegex(gfs.Error, "truncate --force", file.truncate, len(content) - 1)
+            file.truncate(len(content))
+        self.assertEqual(self.client.stat("/log").size, len(content))
+        self.client.truncate("/log", 0)
 
     def test_framed_records_keep_their_offsets_in_a_copy(self):
         offsets = [self.client.append("/log", b"x" * 14_000_000) for _ in range(5)]

@@ -11,7 +11,9 @@ from typing import TYPE_CHECKING
 from .arguments import bytes_of, number_of, text_of
 from .calls import Handle, call
 from .completions import AsyncHandle, Request, data_of, nothing, value_of
-from .files import PIECE, begin_of, close_at_end_of_worker, warn_of_exit
+from .failures import exception_mark, is_leaving_failed_block
+from .files import (ONLY_AT_FREE_PATH, PIECE, begin_of, close_at_end_of_worker, is_on_main_thread, position_in,
+                    warn_of_exit)
 from .info import Info, info_of
 from .library import Function, functions
 from .modes import APPEND, REPLACE, Mode
@@ -35,8 +37,11 @@ class AsyncFile:
         self._turn = asyncio.Lock()  # of the calls that use the position
         self._at = begin_of(handle)
         self._discarded = False
+        self._known_exception = exception_mark()  # it is not about this file
         if mode.how == REPLACE:
             handle.closing = lambda _: None  # libgfs decides by the exit status
+            if not is_on_main_thread():
+                call("file_store_at_exit", handle, ONLY_AT_FREE_PATH, waits=False)
         else:
             handle.closing = functions()["file_leave"]
         if mode.writes:
@@ -51,10 +56,7 @@ class AsyncFile:
 
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None,
                         trace: TracebackType | None) -> None:
-        if kind and not self.closed:
-            warn_of_exit(self.name, self._mode, error)
-            self.discard()
-        await self.close()
+        await self._close(error)
 
     @property
     def closed(self) -> bool:
@@ -108,7 +110,7 @@ class AsyncFile:
             raise ValueError(f"whence cannot be {whence}")
         async with self._turn:
             start = await self._size() if whence == os.SEEK_END else self._at if whence == os.SEEK_CUR else 0
-            self._at = number_of(start + operator.index(offset), "position")
+            self._at = number_of(position_in(self.name, start + operator.index(offset)), "position")
             return self._at
 
     async def truncate(self, size: int | None = None) -> int:
@@ -136,6 +138,12 @@ class AsyncFile:
 
     async def close(self) -> None:
         """Sync and close the file, after the reads and writes that are in progress."""
+        await self._close(sys.exception() if is_leaving_failed_block(self._known_exception) else None)
+
+    async def _close(self, error: BaseException | None) -> None:
+        if error is not None and not self.closed:
+            warn_of_exit(self.name, self._mode, error)
+            self.discard()
         async with self._turn:
             await self._calls.close(Function.FILE_DROP if self._discarded else Function.FILE_CLOSE)
 

@@ -12,10 +12,12 @@ import threading
 import warnings
 import weakref
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Self
+from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 from .arguments import bytes_of, number_of, text_of
 from .calls import Handle, call, run
+from .errors import error_of
+from .failures import exception_mark, is_dropped_after_failure, is_leaving_failed_block
 from .info import Info, info_of
 from .library import functions
 from .modes import APPEND, REPLACE, Mode
@@ -26,6 +28,7 @@ if TYPE_CHECKING:
     from _typeshed import ReadableBuffer, WriteableBuffer
 
 PIECE = 8 << 20  # bytes to copy at a time
+ONLY_AT_FREE_PATH = 2  # for gfs_file_store_at_exit()
 
 new_bytes = ctypes.pythonapi.PyBytes_FromStringAndSize  # with a null source, allocates uninitialized bytes
 new_bytes.restype = ctypes.py_object
@@ -71,9 +74,23 @@ def begin_of(handle: Handle) -> int:
     return begin
 
 
-def warn_of_unclosed(name: str) -> None:
-    warnings.warn(f"{name} was not closed, so it replaces the existing file only if the program exits with status 0, "
-                  "and never in a worker of multiprocessing. Close it, or use a `with` block.", RuntimeWarning,
+def position_in(name: str, position: int) -> int:
+    """Check the result of a seek. zipfile relies on the OSError of a local file."""
+    if position < 0:
+        raise error_of(f"{name} has no byte at {position}", "invalid_argument")
+    return position
+
+
+def is_on_main_thread() -> bool:
+    """The exit status does not show whether another thread has failed."""
+    return threading.get_ident() == threading.main_thread().ident
+
+
+def warn_of_unclosed(name: str, is_in_doubt: bool) -> None:
+    result = ("does not replace the existing file: a thread or an exception may have left it incomplete" if is_in_doubt
+              else "replaces the existing file only if the program exits with status 0, and never in a worker of "
+                   "multiprocessing")
+    warnings.warn(f"{name} was not closed, so it {result}. Close it, or use a `with` block.", RuntimeWarning,
                   stacklevel=2)
 
 
@@ -114,6 +131,8 @@ class RawFile(io.RawIOBase):
         self._discarded = False
         self._abandoned = False  # a finalizer is closing it
         self._needs_close = False
+        self._is_in_doubt = False  # without a close(), it must not replace a file
+        self._known_exception = exception_mark()  # it is not about this file
         self._wrapper_died = False
         self._undecided: Handle | None = None  # of a replacement that only the finalizer of a wrapper has closed
         self._appends: list[Append] = []  # the parts of a write that has raised an exception
@@ -124,6 +143,8 @@ class RawFile(io.RawIOBase):
         self._handle.closing = functions()["file_leave"]  # in a cycle, the handle may be finalized first
         if mode.writes:
             close_at_end_of_worker()
+        if not is_on_main_thread():
+            self._doubt()
         self._at = self._size(self._handle) if mode.how == APPEND else begin_of(self._handle)
 
     def __repr__(self) -> str:
@@ -215,11 +236,8 @@ class RawFile(io.RawIOBase):
             if whence not in (os.SEEK_SET, os.SEEK_CUR, os.SEEK_END):
                 raise ValueError(f"{whence} is no place to seek from")
             start = (0, self._at, 0)[whence] if whence != os.SEEK_END else self._size(handle)
-            wanted = start + operator.index(offset)
-            if wanted < 0:
-                raise ValueError(f"{self.name} has no byte at {wanted}")
-            self._at = wanted
-            return wanted
+            self._at = position_in(self.name, start + operator.index(offset))
+            return self._at
 
     def truncate(self, size: int | None = None) -> int:
         with self._lock:
@@ -243,18 +261,34 @@ class RawFile(io.RawIOBase):
 
     def leave(self, error: BaseException | None) -> None:
         """Called at the end of a `with` block."""
-        if error is not None and (self._undecided or not self.closed):
+        if error is None:
+            self._known_exception = exception_mark()
+        elif self._undecided or not self.closed:
             warn_of_exit(self.name, self._mode, error)
             self.discard()
 
+    def is_leaving_failed_block(self) -> bool:
+        """Return whether a close() that comes now is that of a wrapper whose `with` block has raised an exception."""
+        return not self.is_left_open() and is_leaving_failed_block(self._known_exception)
+
     def __del__(self) -> None:
-        self.abandon()
         with contextlib.suppress(AttributeError, OSError):  # libgfs reports the error at the exit
+            self.abandon()
             self.close()
 
     def abandon(self) -> None:
         """Make the next close() count as that of a finalizer, which cannot tell whether the program has failed."""
         self._abandoned = True
+        if sys.is_finalizing() or not (self._handle or self._undecided) or self._mode.how != REPLACE:
+            return
+        if not is_on_main_thread() or is_dropped_after_failure(self._known_exception):
+            self._doubt()
+
+    def _doubt(self) -> None:
+        """In mode "w", let only close() replace an existing file."""
+        self._is_in_doubt = True
+        if self._mode.how == REPLACE and not self._needs_close and (handle := self._handle or self._undecided):
+            call("file_store_at_exit", handle, ONLY_AT_FREE_PATH, waits=False)
 
     def _dealloc_warn(self, _: object) -> None:
         """The finalizers of the io module call this before they close the file that they wrap. The program may
@@ -278,6 +312,8 @@ class RawFile(io.RawIOBase):
 
     def close(self) -> None:
         try:
+            if self._mode.how == REPLACE and self.is_leaving_failed_block():
+                self.leave(sys.exception())
             with self._lock:
                 handle, self._handle, self._undecided = self._handle or self._undecided, None, None
                 by_wrapper, self._wrapper_died = self._wrapper_died, False
@@ -298,7 +334,7 @@ class RawFile(io.RawIOBase):
         elif self._mode.how == REPLACE and sys.is_finalizing():
             handle.release()  # libgfs decides by the exit status
         elif handle.close("file_leave") == 1:
-            warn_of_unclosed(self.name)
+            warn_of_unclosed(self.name, self._is_in_doubt)
 
     @staticmethod
     def _size(handle: Handle) -> int:
@@ -350,6 +386,17 @@ class Ending:
             self.file.abandon()
         super().__del__()  # type: ignore[misc]
 
+    def _disown(self: Any) -> None:
+        """In the child of a fork(), refuse writes before they reach a buffer that could never be flushed. Callers that
+        have already looked up write(), such as csv.writer, find the file closed."""
+        name = self.name
+
+        def refuse(_: object) -> NoReturn:
+            raise error_of(f"{name} was opened before fork(): open it again in this process", "refused")
+
+        self.write = refuse
+        io.RawIOBase.close(self.file)
+
     def sync(self: Any) -> None:
         """Wait until all written data is synced to disk."""
         self.flush()
@@ -376,7 +423,7 @@ class TextFile(Ending, io.TextIOWrapper):  # type: ignore[misc]
     mode: str
 
 
-writers: "weakref.WeakSet[io.IOBase]" = weakref.WeakSet()
+writers: "weakref.WeakSet[Any]" = weakref.WeakSet()
 
 
 def protect(outer: io.IOBase, inner: object) -> None:
@@ -395,7 +442,14 @@ def flush_writers() -> None:
             file.flush()
 
 
-os.register_at_fork(after_in_child=writers.clear)
+def disown_writers() -> None:
+    for file in list(writers):
+        with contextlib.suppress(AttributeError, ValueError):  # detached
+            file._disown()
+    writers.clear()
+
+
+os.register_at_fork(after_in_child=disown_writers)
 
 
 def close_at_end_of_worker() -> None:

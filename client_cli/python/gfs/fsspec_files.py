@@ -1,7 +1,5 @@
 """The open files of the fsspec file system."""
 
-import inspect
-import opcode
 import os
 import sys
 from typing import TYPE_CHECKING, Any, Self
@@ -10,7 +8,7 @@ from fsspec.caching import MMapCache, ReadAheadCache, caches
 from fsspec.spec import AbstractBufferedFile
 
 from .errors import error_of
-from .files import RawFile, WriteFile, protect
+from .files import RawFile, WriteFile, position_in, protect
 from .info import Info
 
 if TYPE_CHECKING:
@@ -66,6 +64,7 @@ class GfsFile(AbstractBufferedFile):
     def seek(self, loc: int, whence: int = os.SEEK_SET) -> int:
         if whence == os.SEEK_END:
             self._update_size()
+        position_in(self.path, int(loc) + {os.SEEK_CUR: self.loc, os.SEEK_END: self.size}.get(whence, 0))
         position: int = super().seek(loc, whence)
         return position
 
@@ -86,21 +85,6 @@ class GfsFile(AbstractBufferedFile):
             self.raw.close()
 
 
-def is_leaving_failed_block() -> bool:
-    """Return whether this call comes from the __exit__() of a `with` block that has raised an exception.
-
-    fsspec.open(), io.TextIOWrapper, gzip and pandas wrap the file in objects whose __exit__() only calls close(). An
-    active exception alone is no evidence, because a program may close a complete file in an `except` clause. A
-    generator, as in contextlib.contextmanager, has seen the exception and closes the file on purpose.
-    """
-    frame = inspect.currentframe()
-    while frame and opcode.opname[frame.f_code.co_code[frame.f_lasti]] != "WITH_EXCEPT_START":
-        if frame.f_code.co_flags & inspect.CO_GENERATOR:
-            return False
-        frame = frame.f_back
-    return frame is not None
-
-
 class GfsWriter(AbstractBufferedFile):
     """A file that is open for writing, in any binary mode of Client.open().
 
@@ -114,7 +98,6 @@ class GfsWriter(AbstractBufferedFile):
     def __init__(self, fs: Any, file: WriteFile, block_size: int | None, **more: Any) -> None:
         self.file = file
         self.raw = file.file
-        self._handled_before = sys.exception()
         position = file.tell()
         super().__init__(fs, self.raw.name, "wb", block_size or "default", **more)
         self.mode = self.raw.mode
@@ -144,6 +127,10 @@ class GfsWriter(AbstractBufferedFile):
         """The finalizer of an io.TextIOWrapper calls this before it closes the file."""
         if self.autocommit:
             self.raw._dealloc_warn(self)
+
+    def _disown(self) -> None:
+        """In the child of a fork(), keep a wrapper from buffering writes."""
+        self.closed = True
 
     @property
     def loc(self) -> int:
@@ -181,10 +168,11 @@ class GfsWriter(AbstractBufferedFile):
             self._close(failed=False)
 
     def close(self) -> None:
-        self._close(failed=sys.exception() not in (None, self._handled_before) and is_leaving_failed_block())
+        self._close(failed=self.raw.is_leaving_failed_block())
 
     def commit(self) -> None:
         self.closed = True
+        self.raw.leave(None)
         self.file.close()
 
     def discard(self) -> None:

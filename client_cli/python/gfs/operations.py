@@ -152,7 +152,7 @@ class Operations(abc.ABC):
     # ---- File contents
 
     async def truncate(self, path: Path, size: int) -> None:
-        """Shrink a file, or extend it with zeros."""
+        """Shrink a file, or extend it with zeros. If retention has deleted its start, it can only shrink to 0."""
         await self._run(Request(Function.TRUNCATE, nothing, path_of(path), offset=number_of(size, "size")))
 
     async def _write_at(self, path: Path, data: "ReadableBuffer", offset: int) -> int:

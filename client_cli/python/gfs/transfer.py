@@ -2,9 +2,11 @@
 
 import os
 import tempfile
-from typing import Callable, Protocol, runtime_checkable
+from typing import BinaryIO, Callable, Protocol, runtime_checkable
 
 from .files import PIECE, RawFile
+
+ZEROS = bytes(64 << 10)  # the smallest hole of a download
 
 
 @runtime_checkable
@@ -34,6 +36,22 @@ class Existing:
         return data
 
 
+class Sparse:
+    """Writes to a new local file, and leaves holes for blocks of zeros. A final truncate() gives the file its size."""
+
+    def __init__(self, file: BinaryIO) -> None:
+        self._file = file
+
+    def write(self, data: bytes, /) -> None:
+        view, done = memoryview(data), 0
+        for at in range(0, len(data), len(ZEROS)):
+            if data.startswith(ZEROS, at):
+                self._file.write(view[done:at])
+                self._file.seek(len(ZEROS), os.SEEK_CUR)
+                done = at + len(ZEROS)
+        self._file.write(view[done:])
+
+
 def copy(source: Readable, target: Writable, progress: Callable[[int], object] | None = None) -> int:
     """Copy the rest of the source, and return the number of bytes."""
     copied = 0
@@ -59,7 +77,8 @@ def save(source: Readable, path: str | os.PathLike[str], progress: Callable[[int
     descriptor, unfinished = tempfile.mkstemp(prefix=".gfs-", dir=os.path.dirname(place))
     try:
         with open(descriptor, "wb") as target:
-            copied = copy(source, target, progress)
+            copied = copy(source, Sparse(target), progress)
+            target.truncate()
         mode = os.stat(place).st_mode & 0o777 if os.path.exists(place) else 0o666 & ~umask()
         os.chmod(unfinished, mode)
         os.replace(unfinished, place)

@@ -186,7 +186,13 @@ class Changes:
             size = file.size + self._random.randint(0, 3 * self._chunk)
         else:
             size = self._offset_in(file)
-        self._through("truncate", path, size).truncate(path, size)
+        interface = self._through("truncate", path, size)
+        forcing = self._shell, self._mount
+        if file.begin and 0 < size < file.size and interface not in forcing:  # the size might be the length of a read
+            with refused("refused"):
+                interface.truncate(path, size)
+            interface = self._through("truncate", path, size, suits=lambda one: one in forcing)
+        interface.truncate(path, size)
         self._set(path, file.with_size(size))
 
     def _expire(self, path: str, file: File) -> None:
