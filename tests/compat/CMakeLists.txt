@@ -13,4 +13,5 @@ if(NOT GFS_SANITIZE)  # once is enough: sources, bytes and output are the same i
   foreach(name archive output)
     gfs_process_test(compat_${name} ${name}_test.py)
   endforeach()
+  set_tests_properties(compat_archive PROPERTIES TIMEOUT 1200)  # it reads every archive several times, beside other tests
 endif()
