@@ -225,6 +225,11 @@ void StateUpdate::complete_file(InodeId file) {
   events.changed(file, "complete");
   end_claim(file, WriteClaims::kUnnamed);
   end_claim(file, mount);
+  // A fenced mount keeps its claim for minutes, but cannot continue its rewrite.
+  if (names.inode(file)->rewritten && tables.claims.since(file)) {
+    const auto is_of_file = [file](const WriteClaims::Key& claim) { return claim.first == file; };
+    if (std::ranges::none_of(tables.claims.overwriting(), is_of_file)) names.inodes().change(file)->rewritten = false;
+  }
   set_incomplete(file, false);
   arrivals().note_complete(file);
 }

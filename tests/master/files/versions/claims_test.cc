@@ -84,6 +84,18 @@ TEST_F(ClaimsTest, AFenceIsAChangeOnlyOnce) {
   expect_silent_lapse();
 }
 
+TEST_F(ClaimsTest, ACloseEndsTheRewriteOfAFencedWriterOnly) {
+  const auto is_rewritten_after_close = [this] {
+    run(SetSizeOp{.inode = file, .complete = true});
+    return write_state(state, file, time).rewritten;
+  };
+  claim();
+  EXPECT_TRUE(is_rewritten_after_close());
+  run(RevokeLocksOp{kWriter});
+  EXPECT_TRUE(write_state(state, file, time).rewritten);
+  EXPECT_FALSE(is_rewritten_after_close());
+}
+
 TEST_F(ClaimsTest, AClaimThatFollowsAFenceCountsAgain) {
   run(RevokeLocksOp{kWriter});
   claim();
