@@ -16,6 +16,7 @@ from timeline import TIMEOUT
 class Reading:
     files: dict[str, bytes] = field(default_factory=dict)  # after an error, the bytes that came before it
     errors: list[str] = field(default_factory=list)
+    refused: set[str] = field(default_factory=set)  # half-written files, which this interface has no way to read
 
     def output_of(self, command: list[str]) -> bytes:
         done = subprocess.run(command, capture_output=True, timeout=TIMEOUT)
@@ -63,13 +64,22 @@ def read_with_mount(directory: Path) -> Reading:
 
 
 def read_with_s3(writer: str) -> Reading:
+    """A fetch keeps a restored database under another name. If it was in use at the loss, nobody ever closes it."""
     reading, bucket = Reading(), WRITERS[writer].area
     try:
         with site_gateways.clients("viewer") as (first, second):
             pages = first.get_paginator("list_objects_v2").paginate(Bucket=bucket, Prefix=f"{writer}/")
             for row in (row for page in pages for row in page.get("Contents", [])):
-                data = second.get_object(Bucket=bucket, Key=row["Key"])["Body"].read()
-                reading.files[row["Key"].removeprefix(f"{writer}/")] = data
+                name = row["Key"].removeprefix(f"{writer}/")
+                try:
+                    data = second.get_object(Bucket=bucket, Key=row["Key"])["Body"].read()
+                except Exception as error:
+                    is_kept = WRITERS[writer].kind == "database" and ".restored-" in name
+                    if not is_kept or "is being rewritten" not in str(error):
+                        raise
+                    reading.refused.add(name)
+                    continue
+                reading.files[name] = data
                 if writer in S3_WRITERS and row["ETag"] not in site_gateways.etags_of(data):
                     reading.errors.append(f"{row['Key']} does not match its ETag {row['ETag']}")
     except OSError as error:

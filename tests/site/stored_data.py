@@ -111,7 +111,7 @@ def examine_all_interfaces(site: Site, writer: str) -> list[Finding]:
         if reading != reference:
             findings += [one._replace(text=f"through {interface}, {one.text}")
                          for one in judge(site.ledgers[writer], reading)]
-        if different := {name for name, _ in reading.files.items() ^ reference.files.items()}:
+        if different := {name for name, _ in reading.files.items() ^ reference.files.items()} - reading.refused:
             # This is not final, because the size of a file whose writer was killed can be a minute old.
             findings.append(Finding("S2", f"{interface} and gfs-cli disagree on {some_of(sorted(different))}"))
     return findings
