@@ -64,7 +64,7 @@ def read_with_mount(directory: Path) -> Reading:
 
 
 def read_with_s3(writer: str) -> Reading:
-    """A fetch keeps a restored database under another name. If it was in use at the loss, nobody ever closes it."""
+    """A fetch keeps a restored database under another name. If it was open then, it stays unclosed."""
     reading, bucket = Reading(), WRITERS[writer].area
     try:
         with site_gateways.clients("viewer") as (first, second):
